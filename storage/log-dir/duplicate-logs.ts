@@ -1,15 +1,18 @@
 /**
- * Resolves log moves (AlterReplicaLogDirs) that a crash interrupted. Of two logs of one partition, one is a prefix of
- * the other. The longer has all acknowledged records and is used; the shorter is kept as stray. Apache instead fails to
- * start until an operator deletes one. A copy is not served while its original is corrupt or may be in an offline
- * directory.
+ * At startup, resolves the moves between log directories (AlterReplicaLogDirs) that a crash has interrupted. If a
+ * partition has two logs, one is a prefix of the other. The longer has all acknowledged records and is used, and the
+ * shorter is renamed to `-stray`. Apache Kafka instead fails to start until an operator deletes one. The log in the
+ * target directory is not served while the original is corrupt or may be in an offline directory.
  */
 import { assert } from "../../base/assert.ts";
 import type { Logger } from "../../base/ports.ts";
 import type { Log } from "../log/log.ts";
 import type { LogDirectory } from "./log-dir.ts";
 
-/** Call after all directories are loaded. Offline ones are skipped, because their content is unknown. */
+/**
+ * Chooses between the two logs that an interrupted move between log directories has left of a partition. Call it when
+ * all directories are loaded. Offline ones are skipped, because their content is unknown.
+ */
 export async function resolveDuplicateLogs(directories: readonly LogDirectory[], logger: Logger): Promise<void> {
   const online = directories.filter(({ offline }) => offline === null);
   for (const directory of online) {
@@ -43,7 +46,10 @@ function isOfSameTopic({ topicId }: Log, other: Log | null): boolean {
   return other !== null && (topicId === null || other.topicId === null || topicId === other.topicId);
 }
 
-/** A lone copy with the plain name becomes the log, unless the original may have more records. */
+/**
+ * Handles a move's target log that is already named `TOPIC-N`, when no original was loaded. It becomes the partition's
+ * log, unless the original is corrupt or may be in an offline directory, and so may have more records.
+ */
 async function resolveLoneCopy(directory: LogDirectory, log: Log, directories: readonly LogDirectory[]): Promise<void> {
   const isCorrupt = directories.some(({ corruptLogs }) => corruptLogs.has(log.name));
   if (!isCorrupt && directories.every(({ offline }) => offline === null)) return directory.moving.isWhole(log);
@@ -54,7 +60,10 @@ async function resolveLoneCopy(directory: LogDirectory, log: Log, directories: r
   );
 }
 
-/** The copy's checkpoints may lack the original's high watermark and log start offset. */
+/**
+ * Gives the log that stays the high watermark and log start offset of the duplicate that is given up, if those are
+ * higher. The target directory of an interrupted move may not have checkpointed them yet.
+ */
 function takeOver(kept: Log | null, strayed: Log | null): void {
   if (kept === null || strayed === null) return;
   kept.updateHighWatermark(Math.max(kept.highWatermark, strayed.highWatermark));
@@ -62,9 +71,9 @@ function takeOver(kept: Log | null, strayed: Log | null): void {
 }
 
 /**
- * Startup never resumes a move. A future log without its original may be the only data. It is kept while the original
- * may be in an offline directory, and marked stray if that is corrupt or missing, so that it is not mistaken for the
- * copy of a new log.
+ * Deletes the `-future` logs of interrupted moves, because startup never resumes a move. A future log without its
+ * original may have the only records left. It stays while the original may be in an offline directory. If the original
+ * is corrupt or missing, it is renamed to `-stray`, so that it is not taken for the future log of a later move.
  *
  * Example: orders-0 was moving from disk 1 to disk 2. Its copy on disk 2 is deleted only if disk 1 has loaded orders-0.
  */

@@ -1,7 +1,8 @@
 /**
- * The records that a log directory keeps outside its logs (ADR 78). Each *kept log* is a directory
- * `TOPIC-N.KIND_ID-stray`. Apache Kafka opens every such directory as a log, and deletes its segments below the
- * partition's log start offset. So the files of a kept log are *hidden*: their names end in `.kept`.
+ * The records that a log directory keeps outside its partitions' logs, such as a replica's old log during a repair, or
+ * records that a follower had to truncate (ADR 78). Each such *kept log* is a directory `TOPIC-N.KIND_ID-stray`. Apache
+ * Kafka opens every such directory as a log, and deletes its segments below the partition's log start offset. So the
+ * files of a kept log are *hidden* from it: their names end in `.kept`.
  */
 import { assert } from "../../base/assert.ts";
 import type { Disk } from "../../base/ports.ts";
@@ -23,13 +24,14 @@ import type { Log } from "../log/log.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
 import type { RepairManifest } from "./repair-manifests.ts";
 
-/** Why a kept log may be deleted. */
+/** Why a `-stray` directory of saved records may be deleted. Assertions check the reason before the deletion. */
 export type Deletion =
   | { readonly why: "unconfirmed" }
-  /** Its records were being set aside for a truncation that has not taken place. */
+  /** The directory was to save records before a truncation, but that truncation has not taken place. */
   | { readonly why: "unfinished" }
   /**
-   * The repair's log has its records below that offset. "passed" deletes only the segments that end there or earlier.
+   * The directory is a replica's old log, and the replica has fetched the records below `endOffset` again, into `log`.
+   * "copied" deletes the whole directory. "passed" deletes only the segments that end at or below that offset.
    */
   | {
       readonly why: "copied" | "passed";
@@ -40,20 +42,32 @@ export type Deletion =
   /** The partition was deleted, or has moved to other brokers. */
   | { readonly why: "unassigned"; readonly repair: RepairManifest };
 
-/** Exists once all files are hidden. Any file without the suffix is then one that Apache Kafka has created. */
+/**
+ * This empty file is created in a `-stray` directory once all its files have the suffix `.kept`. Any file there without
+ * the suffix is then one that Apache Kafka has created since.
+ */
 const HIDDEN_MARK = `odradek${KEPT_SUFFIX}`;
 const NAME = /\.(committed|unconfirmed|replaced|dropped)_\w+-stray$/;
 
 export const keptKindOf = (name: string): KeptKind | undefined => NAME.exec(name)?.[1] as KeptKind | undefined;
 
-/** The id must have no hyphen, because Apache's parser of these names splits at the last ones. */
+/**
+ * The name of a `-stray` directory of saved records. `id` must have no hyphen, because Apache Kafka finds the topic and
+ * the partition by splitting the name at its last hyphens.
+ */
 export const keptName = (topic: string, partition: number, kind: KeptKind, id: string): string =>
   markedDirectoryName(topic, partition, `${kind}_${id}`, STRAY_DIRECTORY_SUFFIX);
 
-/** An abandoned copy is an unfinished one that the former files have replaced. Its name has the id of its repair. */
+/**
+ * Whether the directory is a log that this repair had partly fetched from the leader, and gave up when it put the
+ * replica's old log back in use. The name of such a directory has the repair's id.
+ */
 export const isAbandonedCopyOf = (name: string, { id }: RepairManifest): boolean => name.includes(`.committed_${id}_`);
 
-/** The paths of the segments, ascending. In a stopped node's directory of release 0.8 they are not hidden yet. */
+/**
+ * The paths of the segment files in a `-stray` directory, by ascending offset. Their names end in `.log.kept`, or in
+ * `.log` if release 0.8 wrote the directory and no later release has started on it.
+ */
 export function keptSegments(disk: Disk, path: string): string[] {
   const names = fileNames(disk, path);
   const suffixes = [LOG_SUFFIX + KEPT_SUFFIX, ...(names.includes(HIDDEN_MARK) ? [] : [LOG_SUFFIX])];
@@ -69,22 +83,29 @@ export class KeptLogs {
     this.deleteSoon = deleteSoon;
   }
 
-  /** At startup: hides the files that release 0.8 or a crash has left in the open. */
+  /**
+   * At startup: adds the suffix `.kept` to the files of saved records that lack it, as after release 0.8 or a crash.
+   * The suffix keeps Apache Kafka from deleting them.
+   */
   async found(strays: readonly string[], wait: SpaceWait): Promise<void> {
     for (const name of strays) if (keptKindOf(name) !== undefined) await this.hide(name, wait);
   }
 
-  /** Returns the path of a new, empty kept log. The caller fsyncs it and the log directory. */
+  /** Creates an empty directory for saved records, and returns its path. The caller fsyncs it and its parent. */
   create(name: string): string {
     const { disk } = this.options;
     const path = this.pathOf(name);
     disk.makeDirectory(path);
-    disk.makePrivate?.(path); // some topics hold passwords
+    // Only the broker's user may read the directory, because some topics hold passwords.
+    disk.makePrivate?.(path);
     disk.close(disk.open(`${path}/${HIDDEN_MARK}`));
     return path;
   }
 
-  /** Keeps bytes that are about to be dropped from the log, until an operator deletes them. Returns their path. */
+  /**
+   * Saves corrupt bytes that a repair is about to drop from the log, until an operator deletes them. Returns the path
+   * of the file.
+   */
   async keepBytes(log: Log, fromOffset: number, toOffset: number, bytes: Uint8Array): Promise<string> {
     const { disk, path } = this.options;
     const name = keptName(log.topic, log.partition, "dropped", `${fromOffset}_${toOffset}_${this.randomId()}`);
@@ -94,7 +115,10 @@ export class KeptLogs {
     return file;
   }
 
-  /** For a log's directory that has just got the name of a kept log. */
+  /**
+   * Adds the suffix `.kept` to each file of a log that has just been renamed to a `-stray` directory, so that Apache
+   * Kafka would not open and delete its segments.
+   */
   async hide(name: string, wait: SpaceWait = this.options): Promise<void> {
     const { disk } = this.options;
     const path = this.pathOf(name);
@@ -107,7 +131,10 @@ export class KeptLogs {
     });
   }
 
-  /** For a kept log that is about to become its partition's log again. After a crash, startup hides it again. */
+  /**
+   * Removes the suffix `.kept` from the files of a `-stray` directory that is about to become its partition's log
+   * again. If the broker crashes before the directory is renamed, startup adds the suffix again.
+   */
   async reveal(name: string): Promise<void> {
     const { disk } = this.options;
     const path = this.pathOf(name);
@@ -125,7 +152,7 @@ export class KeptLogs {
     });
   }
 
-  /** False if an operator has deleted the directory. */
+  /** Durably renames a directory of saved records. Returns false if it is gone, because an operator has deleted it. */
   async rename(name: string, to: string): Promise<boolean> {
     const { disk, path } = this.options;
     const exists = disk.info(this.pathOf(name)) !== null;
@@ -135,9 +162,9 @@ export class KeptLogs {
   }
 
   /**
-   * The only function that deletes kept records. For example, the segments of a replica's former files begin at 0, 100
-   * and 200, and its new copy is fsynced up to 150. Then `passed` deletes only the first segment. `copied` deletes all
-   * three, once the copy has caught up with the leader.
+   * The only function that deletes saved records. For example, the segments of a replica's old log begin at 0, 100 and
+   * 200, and the replica has fetched and fsynced a new log up to 150. The reason `passed` then deletes only the first
+   * segment. The reason `copied` deletes all three, once the new log has caught up with the leader.
    */
   async delete(name: string, deletion: Deletion): Promise<void> {
     assertMayDelete(name, deletion);
@@ -148,7 +175,7 @@ export class KeptLogs {
       const reached = disk.info(path) === null ? [] : keptSegments(disk, path).filter(isReached);
       for (const file of reached.slice(0, -1)) removeFile(disk, file);
     } else if ("repair" in deletion) {
-      // After a crash, no part of it may be taken for a whole log.
+      // The directory is renamed to `-delete` first, so that startup cannot take a half-deleted log for a whole one.
       const deleted = this.deletedName();
       if (await this.rename(name, deleted)) this.deleteSoon(deleted);
     } else removeTree(disk, path);
@@ -166,7 +193,7 @@ export class KeptLogs {
     return `${this.options.path}/${name}`;
   }
 
-  /** The changes are durable when it resolves. */
+  /** Applies `change` to each chosen file of the directory, and then fsyncs the directory. */
   private async eachFile(
     path: string,
     isChosen: (file: string) => boolean,

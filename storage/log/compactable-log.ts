@@ -1,4 +1,4 @@
-/** The cleaner's view of a log: it reads sealed segments and replaces them with compacted ones. */
+/** The log cleaner's view of a log: it reads closed segments, and replaces them with compacted ones. */
 
 import { assert } from "../../base/assert.ts";
 import { DiskError } from "../../base/ports.ts";
@@ -26,7 +26,7 @@ export interface LogParts {
   keepsTombstonesFrom(): number;
   compactsBelow(): number;
   completeAborted(from: number, upTo: number): Steps;
-  /** Throws if the log is closed or offline. A DiskError from `use` takes it offline. */
+  /** Runs `use`, but throws if the log is closed or offline. A DiskError from `use` takes the log offline. */
   guard<T>(use: () => T): T;
   failed(error: unknown): void;
 }
@@ -44,7 +44,7 @@ export class CompactableLog {
     return this.log.segments.active;
   }
 
-  /** @internal */
+  /** @internal The stored offsets up to which compaction has removed tombstones and transaction markers. */
   get marks(): ExpiryMarks {
     return this.log.marks;
   }
@@ -55,17 +55,17 @@ export class CompactableLog {
     return Math.max(tombstone, marker);
   }
 
-  /** @internal See `LogOwner`. */
+  /** @internal Compaction keeps the tombstones and transaction markers from this offset on, however old they are. */
   get keepsTombstonesFrom(): number {
     return this.log.keepsTombstonesFrom();
   }
 
-  /** @internal See `LogOwner`. */
+  /** @internal Compaction reads only the records below this offset, because a failover may still abort later ones. */
   get compactsBelow(): number {
     return this.log.compactsBelow();
   }
 
-  /** From the segment that holds `from` on, those that begin below `to`. */
+  /** The segments that overlap the offsets from `from` up to, but not including, `to`. */
   segmentsBetween(from: number, to: number): Segment[] {
     if (from === to) return [];
     return this.log.segments.from(from).filter(({ baseOffset }) => baseOffset < to);
@@ -77,19 +77,25 @@ export class CompactableLog {
     return segments.at(segments.floorIndex(baseOffset) + 1)?.baseOffset ?? Infinity;
   }
 
-  /** As `segmentsBetween`, up to the active one. */
+  /** The segment that has the offset `from`, and all later ones, without the active segment. */
   sealedFrom(from: number): Segment[] {
     const { baseOffset } = this.active;
     return from > baseOffset ? [] : this.segmentsBetween(from, baseOffset);
   }
 
-  /** Rebuilds missing transaction indexes. Without an entry, aborted records would replace committed ones for good. */
+  /**
+   * Rebuilds the missing entries of the transaction indexes below `upTo`. Without its entry, compaction would take an
+   * aborted record for committed, and delete the key's committed value in favour of it.
+   */
   completeAborted(upTo: number): void | Promise<void> {
     const steps = this.log.completeAborted(this.log.logStartOffset(), upTo);
     return inSlices(this.log.options.clock, "transaction index check", steps);
   }
 
-  /** Aborted transactions whose entries lie from the segment of `from` on, and that begin below `upTo`. */
+  /**
+   * The aborted transactions that begin below `upTo`, from the transaction indexes of the segment that has `from` and
+   * of the later segments.
+   */
   abortedTransactions(from: number, upTo: number): AbortedTransaction[] {
     const found: AbortedTransaction[] = [];
     const start = this.log.logStartOffset();
@@ -100,7 +106,10 @@ export class CompactableLog {
     return found;
   }
 
-  /** The start of the compaction gap before the batch at `offset`, or `offset` if there is no gap. */
+  /**
+   * If compaction has removed the records just before the batch at `offset`, the first offset of that gap. Otherwise
+   * `offset` itself.
+   */
   startOfGapBefore(offset: number): number {
     const { segments } = this.log;
     const start = this.log.logStartOffset();
@@ -120,30 +129,32 @@ export class CompactableLog {
     return { lastDataOffset: entry.last?.lastOffset ?? -1, producerEpoch: entry.producerEpoch };
   }
 
-  /** Creates an empty `.cleaned` segment. */
+  /** Creates an empty segment with the suffix `.cleaned`, to be filled with the records that are kept. */
   openCleaned(baseOffset: number): Segment {
     const segment = this.log.store.openFresh(baseOffset, CLEANED_SUFFIX);
     segment.activate(false);
     return segment;
   }
 
-  /** Removes the files of an output that will not be used. */
+  /** Deletes the files of `output`, a newly written `.cleaned` segment, when it will not replace the old segments. */
   discard(output: Segment): void {
-    if (!output.file.path.endsWith(CLEANED_SUFFIX)) return; // the swap has begun; startup completes it
+    // A segment that is no longer named `.cleaned` is already replacing the old ones, and startup completes that.
+    if (!output.file.path.endsWith(CLEANED_SUFFIX)) return;
     try {
       output.unlink();
     } catch (error) {
-      if (!(error instanceof DiskError)) throw error; // the next startup removes them
+      // A disk error is ignored, because the next startup deletes leftover `.cleaned` files.
+      if (!(error instanceof DiskError)) throw error;
     }
   }
 
   /**
-   * Replaces the inputs with the fsynced output, and resolves when that is durable. It renames the output to `.swap`,
-   * the inputs to `.deleted`, and the output to its final names. After a crash, interrupted-work.ts completes or rolls
-   * back the swap.
+   * Replaces the segments `inputs` with `output`, their compacted and fsynced version, and resolves when that is
+   * durable. It renames the new segment to `.swap`, the old ones to `.deleted`, and the new one to its final names.
+   * After a crash, interrupted-work.ts completes or rolls back these steps.
    *
-   * Example: the inputs begin at 0 and 100, and the next segment at 200. The output begins at 0, and has those records
-   * below 200 that compaction has kept, at their old offsets.
+   * Example: the old segments begin at 0 and 100, and the next segment at 200. The new one begins at 0, and has those
+   * records below 200 that compaction has kept, at their old offsets.
    */
   async replace(inputs: readonly Segment[], output: Segment): Promise<void> {
     const { segments, store, commit, producers, options } = this.log;
@@ -169,14 +180,17 @@ export class CompactableLog {
   }
 }
 
-/** The log was truncated, deleted or closed, or the broker is shutting down. This is not a failure. */
+/**
+ * Ends a compaction early, because the log was truncated, deleted or closed, or the broker is shutting down. This is
+ * not a failure.
+ */
 export class CompactionStopped extends Error {
   override readonly name = "CompactionStopped";
 }
 
-/** The last write of an active producer. */
+/** The last write of a producer that has not expired. Compaction keeps that batch's header for the producer state. */
 export interface LastOfProducer {
-  /** -1 if only a marker is left. */
+  /** The last offset of the producer's last data batch; -1 if its state has only a transaction marker. */
   readonly lastDataOffset: number;
   readonly producerEpoch: number;
 }

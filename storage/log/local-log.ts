@@ -1,6 +1,7 @@
 /**
- * The segments of a log and the offsets that bound it. It rolls and deletes segments, and keeps the producer snapshots,
- * the leader epochs and the next fsync in step with them. `Log` is its public face.
+ * The local segments of a log, and its start offset, end offset and high watermark. When it rolls or deletes a segment,
+ * it also updates the producer snapshots, the leader epoch cache and the list of files to fsync. Code outside the
+ * storage layer mostly uses it through `Log`.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -21,7 +22,7 @@ import type { LoadedLog } from "./recover.ts";
 import { deletable, type LogStartReason, type RetentionRule } from "./retention.ts";
 
 export class LocalLog {
-  /** "orders-0" */
+  /** The topic and the partition, such as "orders-0". */
   readonly name: string;
   readonly options: LogOptions;
   readonly health: LogHealth;
@@ -34,13 +35,13 @@ export class LocalLog {
   readonly commit: GroupCommit;
   readonly flushes: FlushRules;
   logStartOffset: number;
-  /** The log start offset that a startup would find, or less. */
+  /** A lower bound for the log start offset after a crash. It lags `logStartOffset` until that is checkpointed. */
   durableLogStartOffset: number;
   logEndOffset: number;
   highWatermark: number;
   truncating = false;
   truncationCount = 0;
-  /** A split is changing the first two segments, so retention must not delete them. */
+  /** The first segment is being split in two to free its deleted records, so retention must delete no segment now. */
   isSplitting = false;
   /** The size of the segments that were deleted since startup. */
   deletedBytes = 0;
@@ -61,7 +62,8 @@ export class LocalLog {
     this.durableLogStartOffset = loaded.logStartOffset;
     this.logEndOffset = loaded.logEndOffset;
     this.highWatermark = this.localLogStartOffset;
-    // If a killed process still listed the log start offset, it may not have fsynced its last deletion of segments.
+    // After an unclean shutdown, the last deletion of segments may not be fsynced, so a power loss could bring them
+    // back. The log then assumes that segments from offset 0 on may still be on disk.
     const maySegmentsReturn = options.cleanShutdown === false && (options.logStartOffset ?? 0) > 0;
     this.commit = new GroupCommit(this, loaded.recoveryPoint, maySegmentsReturn ? 0 : this.segments.first.baseOffset);
     for (const segment of loaded.unsyncedSegments) this.commit.noteSealed(segment);
@@ -75,7 +77,9 @@ export class LocalLog {
     return Math.max(this.logStartOffset, this.segments.first.baseOffset);
   }
 
-  /** Retention deletes no record from this offset on. */
+  /**
+   * Retention deletes no record from this offset on. It is the high watermark, unless the replica needs earlier ones.
+   */
   get retainedFrom(): number {
     return Math.min(this.highWatermark, Math.max(this.logStartOffset, this.health.owner?.retainsFrom?.() ?? Infinity));
   }
@@ -87,8 +91,9 @@ export class LocalLog {
   }
 
   /**
-   * Hides the records below `offset` from readers. Only committed records can be hidden: with a high watermark of 100,
-   * offset 80 is accepted, and offset 120 is an error. Returns false if the log starts there or later already.
+   * Raises the log start offset, which hides the records below `offset` from readers. Only committed records can be
+   * hidden: with a high watermark of 100, offset 80 is accepted, and offset 120 is an error. Returns false if the log
+   * starts there or later already.
    */
   advanceLogStart(offset: number, reason: LogStartReason): boolean {
     this.health.ensureUsable();
@@ -108,18 +113,19 @@ export class LocalLog {
     return true;
   }
 
-  /** Resolves when no crash brings back the records below the log start offset. */
+  /** Checkpoints the log start offset. Once this resolves, a crash cannot bring back the records below that offset. */
   async persistLogStart(): Promise<void> {
     while (this.durableLogStartOffset < this.logStartOffset) {
       const { logStartOffset } = this;
-      await this.commit.withSpace(() => this.commit.sync()); // a checkpoint lists nothing above the flushed offset
+      // The log is fsynced first, because the checkpoint never records a log start offset above the fsynced offset.
+      await this.commit.withSpace(() => this.commit.sync());
       await this.commit.withSpace(async () => this.options.checkpointLogStarts?.());
       this.health.ensureUsable();
       this.durableLogStartOffset = Math.min(logStartOffset, this.logStartOffset);
     }
   }
 
-  /** Seals the active segment and starts a new one. */
+  /** Closes the active segment for appends, and starts a new one at that offset. */
   rollAt(baseOffset: number): void {
     const { active } = this.segments;
     active.seal();
@@ -131,7 +137,7 @@ export class LocalLog {
     this.options.logger.info(`${this.name}: Rolled new log segment at offset ${baseOffset}`);
   }
 
-  /** The next sync waits until the producer snapshot is written. */
+  /** Starts to write a producer state snapshot. The log's next fsync waits for that file, and includes it. */
   takeSnapshot(): void {
     const { path, written } = this.producers.startSnapshot(this.options.clock);
     this.commit.notePath(path, written);
@@ -147,8 +153,8 @@ export class LocalLog {
   }
 
   /**
-   * Deletes the oldest segments that the rule selects, at most `countMax`. Returns how many. `keptFrom` selects
-   * nothing: it is the first offset that the caller relies on keeping, and is asserted against the rule's choice.
+   * Deletes the oldest segments that the rule selects, at most `countMax`, and returns how many. `keptFrom` is only a
+   * safety check: an assertion fails if the rule would delete a record at or above that offset.
    *
    * Example: the segments begin at 0, 100 and 200, and the high watermark is 150. Even if the rule selects all three,
    * only the first is deleted, because the second has uncommitted records. The log then starts at 100.
@@ -158,7 +164,8 @@ export class LocalLog {
     return this.health.guard(() => {
       const found = deletable(this, rule, countMax);
       if (found.length === this.segments.count) unlessDiskFull(() => this.rollAt(this.logEndOffset));
-      // On a full disk the older segments go, but one file must be left to record the log end offset.
+      // One segment file must remain, because startup derives the log end offset from it. On a full disk the new active
+      // segment may have no file yet, and the segment before it then stays too.
       found.splice(Math.max(0, this.segments.count - (this.segments.active.file.isMissing ? 2 : 1)));
       if (found.length === 0) return 0;
       const next = this.segments.at(found.length) as Segment;
@@ -190,7 +197,7 @@ export class LocalLog {
     this.commit.noteDirectory();
   }
 
-  /** Closes the files without writing anything. */
+  /** Closes the log's files without flushing them or writing anything else. */
   abandon(): void {
     this.health.closed = true;
     this.flushes.stop();
@@ -199,7 +206,7 @@ export class LocalLog {
   }
 }
 
-/** The reasons for log messages, in Apache's wording where it has one. */
+/** How the broker's log messages name each reason for a deletion, in Apache Kafka's wording where it has one. */
 const reasonText: Readonly<Record<LogStartReason, string>> = {
   "retention time": "log retention time breach",
   "retention size": "log retention size breach",

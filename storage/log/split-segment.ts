@@ -1,10 +1,11 @@
 /**
  * Frees the space of deleted records in a log's first segment, whose later records must stay. Those are copied into a
- * new segment, and the old one is deleted. If the copy does not fit, it is made in pieces from the end, and the old
- * file is truncated after each: 10 MB of free space are enough to keep 100 MB of a segment.
+ * new segment, and the old one is deleted. If the disk has no room for all of them, they are copied in *pieces* from
+ * the end. Each piece becomes a segment, and the old file is truncated after each. So 10 MB of free space are enough to
+ * keep 100 MB of a segment.
  *
- * A piece is written as `.cleaned` and renamed to `.swap`, as in compaction. It keeps that name until the old segment
- * has durably lost the same batches. After a crash in between, `finishSplit` removes them from it.
+ * A piece is written as `.cleaned` and renamed to `.swap`, as in compaction. It keeps that name until the removal of
+ * its batches from the old segment is fsynced. After a crash in between, `finishSplit` removes them at startup.
  */
 import { assert } from "../../base/assert.ts";
 import { sleep } from "../../base/sleep.ts";
@@ -24,14 +25,17 @@ const COPY_BYTES = 256 << 10;
 const READERS_POLL_MS = 5;
 const READERS_WAIT_MS = 2_000;
 
-/** The segments for which a lack of free space has been logged. */
+/** The segments for which the warning about too little free space has been logged, so that it is logged only once. */
 const reported = new WeakSet<Segment>();
 
-/** The position of the batch that has the offset, or the segment's size if it ends before. */
+/** The byte position of the batch that has the offset, or the segment's size if the segment ends before that offset. */
 export const positionOf = (segment: Segment, offset: number): number =>
   segment.locate(offset)?.position ?? segment.sizeBytes;
 
-/** The lowest offset whose batch begins at or after the position. It is the end offset of the batch before. */
+/**
+ * The lowest offset whose batch begins at or after the byte position. That is the last offset of the previous batch
+ * plus one, even if compaction has left a gap there.
+ */
 export function offsetAtPosition(segment: Segment, position: number): number {
   let low = segment.baseOffset;
   let high = segment.readNextOffset();
@@ -43,22 +47,22 @@ export function offsetAtPosition(segment: Segment, position: number): number {
   return low;
 }
 
-/** The records below the offset may be deleted. */
+/** The offset to which a segment split advances the log start offset. The records below it may be deleted. */
 export interface NewLogStart {
   readonly offset: number;
   readonly reason: LogStartReason;
-  /** Asked again just before the deletion, because the copy takes time. */
+  /** Whether the records may still be deleted. It is called again just before the deletion, as copying takes time. */
   readonly isStillAllowed?: () => boolean;
 }
 
-/** The free space that a split works in. */
+/** The free disk space that a segment split may use. The split copies the records that stay in pieces that fit. */
 export interface SplitSpace {
-  /** An earlier piece has freed nothing, so the pieces are smaller than the free space allows. */
+  /** An earlier attempt to split has freed no disk space, so this one copies smaller pieces than would fit. */
   readonly isRetry?: boolean;
   pieceBytesMax(): number;
   /**
-   * Runs `move`, and returns whether the disk has got the space of the piece's old copy back. `move` calls `copied`
-   * while both copies exist.
+   * Runs `move`, which copies a piece of a segment to a new file, and removes it from the old file. Returns whether the
+   * disk's free space rose again by that removal. `move` calls `copied` while both files have the piece.
    */
   frees(pieceBytes: number, move: (copied?: () => void) => Promise<void>): Promise<boolean>;
 }
@@ -69,7 +73,10 @@ export class SegmentSplit {
   private readonly start: NewLogStart;
   private readonly isStopped: () => boolean;
 
-  /** The caller keeps compaction, repairs and moves off the log, and makes a truncation wait until `run` has ended. */
+  /**
+   * Until `run` has ended, the caller must keep the log from being compacted, repaired, truncated or moved to another
+   * log directory.
+   */
   constructor(log: Log, start: NewLogStart, isStopped: () => boolean) {
     this.log = log;
     this.start = start;
@@ -78,13 +85,17 @@ export class SegmentSplit {
   }
 
   /**
-   * The log start offset moves with the last piece, so a split that stops early has deleted no record.
+   * Copies the records that stay into new segments, piece by piece from the end. The log start offset advances only
+   * with the last piece, so a split that stops early has deleted no record.
+   *
    * @throws CompactionStopped, KafkaError, DiskError. The log is then valid, and a later run goes on from there.
    */
   async run(space: SplitSpace): Promise<void> {
     const { log, segment } = this;
     if (segment.grows) log.roll();
-    await log.sync(); // revokes the journal's entries, which name positions in the old file
+    // The fsync makes this log's entries in the write-ahead journal obsolete. They refer to byte positions in the old
+    // file, so recovery must not replay them after the split.
+    await log.sync();
     this.ensureCurrent();
     await log.compaction.completeAborted(log.compaction.endOffsetOf(segment));
     for (let isFirst = true; ; isFirst = false) {
@@ -119,7 +130,8 @@ export class SegmentSplit {
     try {
       await this.copy(position, piece);
       copied?.();
-      // A response that its consumer does not read would keep the old file for as long as the connection lasts.
+      // Unsent fetch responses must first release the old file. Otherwise a consumer that does not read its response
+      // would keep that file's space in use for as long as its connection lasts.
       await segment.releaseOfCurrentViews();
       this.ensureCurrent();
       if (!isLast && !(await detachPage(disk, segment, position)) && segment.sent !== null)
@@ -128,7 +140,7 @@ export class SegmentSplit {
       this.ensureCurrent();
       piece.rename((name) => name.slice(0, -CLEANED_SUFFIX.length) + SWAP_SUFFIX);
       await disk.syncDirectory(path);
-      // A read that is under way pins the file, and relies on where the segment ends.
+      // The split waits for the reads that are using the old file, because they rely on its current size.
       for (let waitedMs = 0; segment.file.pins > 0; waitedMs += READERS_POLL_MS) {
         if (waitedMs >= READERS_WAIT_MS || this.isStopped()) throw new CompactionStopped("the segment is being read");
         await sleep(clock, READERS_POLL_MS);
@@ -143,7 +155,10 @@ export class SegmentSplit {
     await this.install(piece, isLast);
   }
 
-  /** Startup would install a `.swap` file even without its transaction index, so the piece loses that name first. */
+  /**
+   * Deletes a new segment that will not be used. A `.swap` file is first renamed back to `.cleaned`: after a crash
+   * during the deletion, startup would add a `.swap` file to the log even if its transaction index is gone.
+   */
   private async discard(piece: Segment): Promise<void> {
     const { disk, path } = this.log.local.options;
     const { file } = piece;
@@ -176,9 +191,11 @@ export class SegmentSplit {
       this.ensureCurrent();
     }
     assert(piece.sizeBytes === segment.sizeBytes - from, "a piece has all batches up to the segment's end");
-    if (segment.aborted.isWritten) log.abortedTransactions(piece.baseOffset, context.endOffset); // validates the index
+    // This call only validates the segment's transaction index, before its entries are copied.
+    if (segment.aborted.isWritten) log.abortedTransactions(piece.baseOffset, context.endOffset);
     for (const aborted of segment.aborted.all()) {
-      // Apache's followers may record a later offset, which is valid only within one segment.
+      // An Apache Kafka follower may have recorded a last stable offset beyond the abort marker. That is valid only
+      // while the entries stay in one segment, so it is capped here.
       const lastStableOffset = Math.min(aborted.lastStableOffset, aborted.lastOffset + 1);
       if (aborted.lastOffset >= piece.baseOffset) piece.aborted.append({ ...aborted, lastStableOffset });
     }
@@ -188,7 +205,8 @@ export class SegmentSplit {
   }
 
   /**
-   * Adds the fsynced piece to the log, and removes its batches from the segment. The last piece replaces the segment.
+   * Adds `piece`, an fsynced copy of the old segment's last batches, to the log as a segment, and removes those batches
+   * from the old segment. With the last piece, the old segment is deleted.
    *
    * Example: a segment has the offsets 0 to 99, and the log starts at 40. The first piece has 70 to 99, so the segment
    * is truncated to 0 to 69. The last piece has 40 to 69, and the segment is deleted with the offsets below 40.
@@ -215,7 +233,7 @@ export class SegmentSplit {
       } else {
         const modifiedMs = segment.modifiedMs();
         segment.reactivate();
-        // The index files shrink first, so that a kill leaves no entry that points beyond the segment's end.
+        // The index files are truncated first, so that a crash leaves no entry that points beyond the segment's end.
         for (const index of [segment.offsets, segment.times]) {
           index.truncateTo(piece.baseOffset);
           index.entries.seal();

@@ -36,12 +36,14 @@ export class TieredLog {
     return (this.local.options.settings.tiering ?? "off") !== "off";
   }
 
-  /** Changes when a truncation begins. */
+  /** A counter that rises whenever a truncation begins. By comparing it, an upload notices that the log has changed. */
   get truncationCount(): number {
     return this.local.truncationCount;
   }
 
-  /** The segment that holds the offset, or else the first one; null if that is the active segment. */
+  /**
+   * The segment that has the offset, or the first one if the offset is below all. Null if that is the active segment.
+   */
   closedSegmentAt(offset: number): ClosedSegment | null {
     const { segments, health } = this.local;
     const index = Math.max(0, segments.floorIndex(offset));
@@ -63,20 +65,29 @@ export class TieredLog {
     return this.local.segments.active.sizeBytes;
   }
 
-  /** As `Log.read`, also below the log start offset: a segment is uploaded whole. */
+  /**
+   * Reads batches of a segment for its upload. Unlike `Log.read`, it also returns records below the log start offset,
+   * because a segment is uploaded whole.
+   */
   read(segment: ClosedSegment, offset: number, maxBytes: number): LogRead {
     this.find(segment);
     const request = { offset, maxBytes, upToOffset: segment.nextOffset, minOneBatch: true };
     return this.local.health.guardRead(() => this.reads.view(request));
   }
 
-  /** Rebuilds the segment's transaction index if entries are missing. Call it before `hasAborted` is recorded. */
+  /**
+   * Rebuilds the segment's transaction index if entries are missing. Call it before the remote segment's metadata
+   * records whether the segment has aborted transactions.
+   */
   async completeTransactionIndex(closed: ClosedSegment): Promise<void> {
     const steps = this.reads.completion(closed.baseOffset, closed.nextOffset);
     await inSlices(this.local.options.clock, "transaction index check", steps);
   }
 
-  /** Empty without aborted transactions. @throws CORRUPT_MESSAGE if it contradicts the batches */
+  /**
+   * The bytes of the segment's transaction index, which are empty if it has no aborted transactions.
+   * @throws CORRUPT_MESSAGE if the index contradicts the segment's batches
+   */
   transactionIndexOf(closed: ClosedSegment): Uint8Array {
     const segment = this.find(closed);
     return this.local.health.guardRead(() => {
@@ -85,7 +96,7 @@ export class TieredLog {
     });
   }
 
-  /** The leader epochs and the producer state just below the base offset of a segment. */
+  /** The leader epochs and the producer state of the records below `offset`, which must be a segment's base offset. */
   async historyBelow(offset: number): Promise<LogHistory> {
     const { options, segments, epochs, health, logStartOffset } = this.local;
     health.ensureUsable();
@@ -95,18 +106,19 @@ export class TieredLog {
   }
 
   /**
-   * Empties the log, and continues it after records that only the remote tier has. If the history covers the offsets 0
-   * to 499, the log still starts at 0, and its next record gets offset 500.
+   * Empties the local log, and continues it after records that only the remote tier has. If `history` describes the
+   * offsets 0 to 499, the log start offset is 0, and the next record gets offset 500.
    *
-   * @throws CORRUPT_MESSAGE, before anything is removed
+   * @throws CORRUPT_MESSAGE if the history's producer snapshot is invalid. Nothing has been removed then.
    */
   startAfter(history: LogHistory): Promise<void> {
     return startAfterHistory(this.local, history);
   }
 
   /**
-   * Deletes the segments below `copiedEndOffset` that exceed the limits; the log start offset stays. An active segment
-   * that exceeds them is rolled, so that it can be uploaded, unless `mayRoll` is false.
+   * Deletes the local segments that exceed the local retention limits and are uploaded, that is, below
+   * `copiedEndOffset`. The log start offset stays. An active segment that exceeds the limits is rolled, so that it can
+   * be uploaded, unless `mayRoll` is false.
    */
   applyLocalRetention(limits: RetentionLimits, copiedEndOffset: number, nowMs: number, mayRoll = true): void {
     const { local } = this;
@@ -122,7 +134,10 @@ export class TieredLog {
     }
   }
 
-  /** Deletes the oldest segments below `copiedEndOffset` until that many bytes are gone, whatever their retention. */
+  /**
+   * Frees that many bytes by deleting the oldest local segments, even if local retention would keep them. It deletes
+   * only uploaded segments, that is, those below `copiedEndOffset`.
+   */
   evict(bytes: number, copiedEndOffset: number): void {
     if (!this.local.truncating) this.deleteLocalCopies(oldestBytes(bytes), copiedEndOffset);
   }

@@ -22,7 +22,8 @@ export async function truncateTo(log: LocalLog, offset: number): Promise<boolean
     return false;
   }
   if (offset < segments.first.baseOffset) {
-    // A tiered log restarts at its log start offset, so that it gets the history of the remote records again.
+    // The offset is below all local segments, so the log is emptied. A tiered log restarts at its log start offset, so
+    // that the follower then loads the leader epochs and producer state of the remote records again.
     const start = Math.min(offset, log.logStartOffset);
     await truncateFullyAndStartAt(log, start, start);
     return true;
@@ -39,15 +40,16 @@ export async function truncateTo(log: LocalLog, offset: number): Promise<boolean
     await last.truncateTo(end);
     epochs.truncateFromEnd(end);
     await rebuildProducerState(log, end);
-    // The replayed transactions count as unreplicated until the producer state learns of the high watermark.
+    // The rebuilt producer state treats every transaction as not yet replicated, which holds back the last stable
+    // offset. Setting the high watermark again tells it which ones are replicated.
     log.updateHighWatermark(log.highWatermark);
   });
   return true;
 }
 
 /**
- * Removes all records. A log with the offsets 0 to 99 that is restarted at 500 gives its next record offset 500.
- * The caller asserts that the records may go, because only it knows why.
+ * Removes all records. A log with the offsets 0 to 99 that is restarted at 500 gives its next record offset 500. This
+ * function cannot check that the records may be deleted, so each caller asserts that.
  */
 export async function truncateFullyAndStartAt(log: LocalLog, offset: number, logStartOffset: number): Promise<void> {
   log.health.ensureUsable();
@@ -64,7 +66,10 @@ export async function truncateFullyAndStartAt(log: LocalLog, offset: number, log
   });
 }
 
-/** What a log must know about the records in [logStartOffset, endOffset) if it does not hold them. */
+/**
+ * The leader epochs and producer state of the records in [logStartOffset, endOffset), for a log that has those records
+ * only in tiered storage.
+ */
 export interface LogHistory {
   readonly logStartOffset: number;
   readonly endOffset: number;
@@ -74,9 +79,9 @@ export interface LogHistory {
 }
 
 /**
- * Empties the log and restarts it at the history's end offset, with the history's leader epochs and producers. These
- * are fsynced before the new segment is created. After a crash in between, the log is empty at its log start offset,
- * and recovery drops them because they lie beyond the log end.
+ * Empties the log, and restarts it at `history.endOffset`, above records that only tiered storage has. The leader
+ * epochs and producer state of those records are fsynced before the new segment is created. After a crash in between,
+ * the log is empty at its log start offset, and recovery drops both because they lie beyond the log end.
  */
 export async function startAfterHistory(log: LocalLog, history: LogHistory): Promise<void> {
   const { logStartOffset, endOffset, producerSnapshot } = history;
@@ -116,12 +121,15 @@ async function truncate(log: LocalLog, offset: number, change: () => Promise<voi
   log.truncationCount++;
   try {
     commit.truncationBegins(offset);
-    log.highWatermark = Math.min(log.highWatermark, offset); // the checkpoint that follows must not exceed it
+    // The high watermark is lowered first, so that the checkpoint written during the truncation does not have one above
+    // the new log end.
+    log.highWatermark = Math.min(log.highWatermark, offset);
     if (log.options.rounds !== undefined) await commit.leaveJournal();
     await (log.options.truncation?.(offset, change, (work) => commit.withSpace(work)) ?? change());
     assert(log.highWatermark <= log.logEndOffset, "no truncated record counts as committed");
     commit.truncationEnds();
-    commit.note(); // an fsync may have started while the change was waiting for readers
+    // The log is marked as dirty again, because an fsync that began during the truncation may not cover all of it.
+    commit.note();
     await commit.sync();
   } catch (error) {
     log.health.failed(error);

@@ -1,9 +1,10 @@
 /**
- * The steps that repair a segment of a running log (ADR 80): `survey`, `collect`, `plan` and `apply`, and `refresh`
- * when no damaged segment is left. Only the last two change a record or a derived file. The swap is that of the
- * cleaner, so a crash leaves either the damaged segment, which is found again, or the repaired one.
+ * Repairs a corrupt segment of a running log (ADR 80). `survey` finds its corrupt byte ranges. `collect` gets a *patch*
+ * for each: the batches that should be there, from other replicas or other sources. `plan` and `apply` write the
+ * segment again with the patches. `refresh` rebuilds the producer state once no corrupt segment is left.
  *
- * A step throws CompactionStopped if the log is truncated or closed meanwhile.
+ * The new segment is swapped in as in compaction, so a crash leaves either the corrupt segment, which is found again,
+ * or the repaired one. A step throws CompactionStopped if the log is truncated or closed meanwhile.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -35,10 +36,13 @@ export class LogRepair {
     this.truncationCount = log.local.truncationCount;
   }
 
-  /** Finds the segment's bad ranges. From then on its other batches are served. */
+  /**
+   * Finds the corrupt byte ranges of the segment. From then on, the broker serves the segment's valid batches again.
+   */
   survey(segment: Segment): Promise<void> {
     return this.alone(segment, async (pass) => {
-      // The roll saves the producer state. The checkpoint keeps recovery from taking the damage for a torn write.
+      // An active segment is rolled first, which writes a producer snapshot. The checkpoint then moves the recovery
+      // point past the segment, so that recovery does not take the corruption for a torn write and truncate the log.
       if (segment === this.log.compaction.active && !this.log.roll()) return this.log.damage.acquit(segment);
       await this.log.sync();
       await this.directory.checkpoint();
@@ -65,12 +69,18 @@ export class LogRepair {
     return patches;
   }
 
-  /** The holes with records that have not been deleted. */
+  /**
+   * The offset ranges that this replacement for corrupt bytes still lacks, because no replica could supply them. Ranges
+   * below the log start offset are left out, since their records are deleted anyway.
+   */
   lossesOf({ pieces }: Patch): Hole[] {
     return pieces.filter(isHole).filter(({ endOffset }) => endOffset > this.log.logStartOffset);
   }
 
-  /** Whether the patch may be applied without an operator. */
+  /**
+   * Whether this replacement for corrupt bytes loses no record, and cannot bring back a deleted key or an aborted
+   * record. Only then may it be applied without an operator's consent.
+   */
   isHarmless(patch: Patch): boolean {
     return !patch.mayRevive && this.lossesOf(patch).length === 0;
   }
@@ -83,11 +93,11 @@ export class LogRepair {
   }
 
   /**
-   * Replaces the segment by a copy that has the patches. Resolves with the files that keep the corrupt bytes of each
-   * patch that loses or revives a record.
+   * Writes the segment again, with the batches of `plan` in place of its corrupt bytes. Where that loses a record, or
+   * may bring a deleted one back, the corrupt bytes are saved in a file. Resolves with the paths of those files.
    *
-   * Example: the batch with the offsets 40 to 49 is corrupt. If another replica has supplied it, the copy has all
-   * records. If none has, the copy has a gap from 40 to 49, which only `mayDrop` allows.
+   * Example: the batch with the offsets 40 to 49 is corrupt. If another replica has supplied it, the new segment has
+   * all records. If none has, the new segment has a gap from 40 to 49, which only `mayDrop` allows.
    */
   apply(plan: SegmentPlan, mayDrop = true): Promise<string[]> {
     const { log, directory } = this;
@@ -121,14 +131,19 @@ export class LogRepair {
     await this.alone(compaction.active, (pass) => refreshProducers(pass, mark.staleFrom, compaction.lastExpiredOffset));
   }
 
-  /** Makes durable what the new segment relies on. All of it is harmless if the swap does not follow. */
+  /**
+   * Before the repaired segment replaces the corrupt one, stores what must survive a crash with it: the log start
+   * offset, the need to compact it again, and the need to rebuild the producer state. None of that does harm if the
+   * segment is not replaced after all.
+   */
   private async prepareSwap({ segment, patches, markers }: SegmentPlan): Promise<void> {
     const { log } = this;
     const { damage } = log;
     const hasHoles = patches.some(({ pieces }) => pieces.some(isHole));
     if (hasHoles) await log.persistLogStart();
     if (patches.some(({ isExact }) => !isExact)) await this.markDirty(segment);
-    // A transaction that the derived state has never seen may be aborted in a later segment.
+    // The replacement batches may belong to a transaction that the producer state and the transaction indexes have
+    // never seen. A later segment may abort it, so its outcome counts as unknown until both are rebuilt.
     const isStale = segment.baseOffset >= (damage.mark?.staleFrom ?? Infinity) || (segment.wasReplayed && !hasHoles);
     const unseen = patches.find(({ isExact, pieces }) => (isStale || !isExact) && pieces.some(isTransactional));
     if (!isStale && unseen === undefined && !markers.some(({ outcome }) => outcome === "unknown")) return;
@@ -140,11 +155,15 @@ export class LogRepair {
     damage.mark = await widenSalvageMark(log.local.options, damage.mark, added);
   }
 
-  /** A patch may have an old value of a key. The cleaner must remove that before it lets the key's tombstone expire. */
+  /**
+   * Makes the log cleaner compact this segment again. Batches from another replica may have an old value of a key,
+   * which the cleaner must remove before it removes the key's tombstone.
+   */
   private async markDirty({ baseOffset }: Segment): Promise<void> {
     const { cleaner } = this.directory;
     const { name, compaction } = this.log;
-    // This also stores the marks that startup has only inferred from the cleaner's checkpoint.
+    // Startup may only have inferred from the cleaner's checkpoint up to where tombstones were removed. That offset is
+    // written to its own file now, because the checkpoint is about to be lowered.
     if (compaction.lastExpiredOffset >= 0 || compaction.marks.current.source !== null)
       await compaction.marks.store({ source: null });
     await cleaner.truncated(name, baseOffset);
@@ -157,7 +176,10 @@ export class LogRepair {
     return new SegmentPass(log.local, () => isAborted() || this.isStopped() || hasChanged());
   }
 
-  /** Takes the cleaner's place, so that a truncation or a deletion of the log stops the work and waits for its end. */
+  /**
+   * Runs `work` as if it were a compaction of this log. So the log cleaner keeps off the log, and a truncation or a
+   * deletion of the log stops `work` and waits for its end.
+   */
   private async alone<Result>(segment: Segment, work: (pass: SegmentPass) => Promise<Result>): Promise<Result> {
     const { cleaner } = this.directory;
     const { name } = this.log;
@@ -174,7 +196,7 @@ export class LogRepair {
   }
 }
 
-/** A repair that waits must not read a bad sector at each attempt. */
+/** Caches the bytes of each corrupt range, so that a repair that retries does not read a bad sector each time. */
 const damagedBytes = new WeakMap<BadRange, Uint8Array>();
 
 const isTransactional = (piece: Uint8Array | Hole): boolean =>

@@ -1,4 +1,4 @@
-/** Retention across both tiers, and the deletion of what a partition no longer needs. It runs on the leader. */
+/** Applies retention to a tiered partition as a whole, and deletes its obsolete remote segments. The leader runs it. */
 
 import { assert } from "../../../base/assert.ts";
 import { expiryTimeMs } from "../../../base/expiry-time.ts";
@@ -14,7 +14,8 @@ const CONFIRMATION_POLL_MS = 100;
 
 /**
  * Advances the log start offset over the remote segments that exceed `retention.bytes` or `retention.ms`. If both tiers
- * together have 350 MB, and the limit is 200 MB, one segment of 100 MB goes. A second would leave less than the limit.
+ * together have 350 MB, and the limit is 200 MB, one segment of 100 MB expires. A second would leave less than the
+ * limit.
  */
 export function applyTotalRetention({ config, clock }: TierContext, remote: RemoteLog): void {
   const { log, rules, topic } = remote.replica;
@@ -40,8 +41,8 @@ export function applyTotalRetention({ config, clock }: TierContext, remote: Remo
 }
 
 /**
- * An unfinished upload may belong to a newer leader, and may finish at any moment. It is obsolete only once finished
- * segments cover its records.
+ * The remote segments that may be deleted, such as those below the log start offset. An unfinished upload may belong to
+ * a newer leader, and may finish at any moment. So it counts only once finished uploads cover its records.
  */
 function obsoleteSegments({ config }: TierContext, remote: RemoteLog): RemoteSegment[] {
   const { log, topic } = remote.replica;
@@ -68,14 +69,16 @@ export async function deleteObsolete(context: TierContext, remote: RemoteLog): P
     state === states.copyFinished && endOffset >= replica.log.logStartOffset;
   assert(!wasEnabled || !obsolete.some(isRead), "no reader can reach a deleted remote segment");
   if (obsolete.length === 0 || !(await confirmLeadership(context, replica))) return;
-  // Once tiering is on again, replicas delete the local copies of the segments that are still listed.
+  // The deletion stops if `remote.storage.enable` changes meanwhile. Once tiering is on again, the replicas delete
+  // their local copies of the remote segments that remain, so those may be the only copies.
   const count = await deleteSegments(context, obsolete, () => replica.log.tiered.isEnabled === wasEnabled);
   if (count > 0) context.logger.info(`${replica.name}: Deleted ${count} remote segments`);
 }
 
 /**
- * Resolves to true if this broker was still the leader at the time of the call. Below `min.insync.replicas` a replica
- * outside the ISR may take over, so nothing is confirmed.
+ * Waits until every follower in the ISR has fetched again, which proves that this broker was still the leader at the
+ * time of the call. Resolves with false if it loses the leadership. Also false if the ISR is below
+ * `min.insync.replicas`, because a replica outside the ISR may then have been elected.
  */
 async function confirmLeadership({ clock, isStopped }: TierContext, replica: Replica): Promise<boolean> {
   const { leaderEpoch, followers } = replica;

@@ -1,4 +1,7 @@
-/** The order in which logs give up their read records for the budget. */
+/**
+ * Keeps a broker within its disk budget (a limit on the size of its logs) by deleting records that all consumers have
+ * read, oldest first.
+ */
 import { assert } from "../../../base/assert.ts";
 import { expiryTimeMs } from "../../../base/expiry-time.ts";
 import { Slices } from "../../../base/slices.ts";
@@ -9,20 +12,24 @@ import type { NewLogStart } from "../../../storage/log/split-segment.ts";
 import { type ReclaimEffort, unlessLogFails } from "../../../storage/log-dir/reclaim.ts";
 import type { SpaceHost } from "./host.ts";
 
-/** Splits take time, and a group may be reset meanwhile. So none begins with offsets that are older than this. */
+/**
+ * A consumer group's offsets may be reset while segments are being split. So once some space has been freed, no further
+ * split begins if the first one began more than this long ago.
+ */
 const OFFSETS_VALID_MS = 1_000;
 
-/** A log whose topic lets the budget delete records. */
+/** A log whose topic allows the broker to delete consumed records early, when its logs exceed their disk budget. */
 export interface ReadLogPrefix {
   readonly log: Log;
-  /** Every reader has read the records below this offset. It falls when a reader begins to fetch earlier ones. */
+  /** Every consumer has read the records below this offset. It decreases if a consumer begins to fetch earlier ones. */
   readonly readOffset: () => number;
   readonly minAgeMs: number;
 }
 
 /**
- * Deletes the oldest segments that have been read, until `wantedBytes` are gone. If those are not enough, it splits
- * segments, provided that `splitEffort` returns an effort.
+ * Deletes the oldest segments that all consumers have read, until `wantedBytes` are freed. If that is not enough, it
+ * splits partly read segments: it copies their unread records to a new segment, and deletes the old one. `splitEffort`
+ * says how much copying that is worth, and null allows none.
  *
  * Example: the segments of a log begin at 0, 100 and 200, and its slowest reader is at offset 150. The first segment is
  * deleted. A split then removes the offsets 100 to 149 from the second. Everything from 150 on stays.

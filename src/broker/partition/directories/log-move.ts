@@ -1,8 +1,9 @@
 /**
  * Moves a log to another log directory of this broker (AlterReplicaLogDirs, KIP-113). A future log in
  * `TOPIC-N.UUID-future` copies nearly all records, and the controller records the new directory (KIP-858). Then the
- * future log takes the plain name, catches up, and replaces the current log within one event loop turn. Meanwhile the
- * broker has two logs with that name. The longer one has all acknowledged records, and startup keeps it.
+ * future log is renamed to `TOPIC-N`, catches up, and replaces the current log within one event loop turn. Meanwhile
+ * the broker has two logs with that name. After a crash, startup keeps the longer one, which has all acknowledged
+ * records.
  */
 
 import { assert } from "../../../../base/assert.ts";
@@ -20,7 +21,7 @@ import type { Replica } from "../replica.ts";
 import type { ReplicationQuota } from "../replication-quota.ts";
 
 const SLICE_BYTES = 1 << 20;
-/** The most that the swap copies synchronously. */
+/** The future log may lag by this many bytes when it replaces the current log. They are then copied synchronously. */
 const LAST_SLICE_BYTES = 1 << 20;
 /** The future log is fsynced after this many bytes, to limit dirty pages. */
 const SYNC_BYTES = 32 << 20;
@@ -31,14 +32,14 @@ export interface LogMoveOptions {
   readonly target: LogDirectory;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Resolves when the metadata has the replica in the target directory. */
+  /** Asks the controller to assign the replica to the target directory, and resolves when the metadata shows that. */
   readonly assign: () => Promise<void>;
-  /** Stops the follower's fetcher from changing the log until `resume`. */
+  /** Stops the replica fetcher from appending to this log or truncating it, until `resume` is called. */
   readonly pause: () => Promise<void>;
   readonly resume: () => void;
   /** `replica.alter.log.dirs.io.max.bytes.per.second`, for all moves of the node together. */
   readonly quota: ReplicationQuota;
-  /** Called for the future log, before it has records. */
+  /** Called when the future log has been created in the target directory, before any record is copied into it. */
   readonly logOpened?: ((log: Log) => void) | undefined;
 }
 
@@ -50,16 +51,17 @@ export class LogMove {
   private stopped = false;
   private readonly cancelled = Promise.withResolvers<never>();
   private copy: Log | null = null;
-  /** Once true, the metadata may name the target directory. */
+  /** Set just before the controller is asked to assign the replica to the target directory, which it may then do. */
   private assigning = false;
 
   constructor(options: LogMoveOptions) {
     this.options = options;
-    this.cancelled.promise.catch(() => {}); // it may never be awaited
+    // Nothing may ever await this promise, and its rejection must not count as unhandled.
+    this.cancelled.promise.catch(() => {});
     this.target = options.target;
   }
 
-  /** The directory to report to the controller. */
+  /** The log directory that this broker reports to the controller for the replica: the source, and later the target. */
   get directory(): LogDirectory {
     return this.assigning ? this.options.target : this.options.source;
   }
@@ -74,27 +76,28 @@ export class LogMove {
     return this.options.replica.partition;
   }
 
-  /** The offset lag of the future log. */
+  /** By how many offsets the future log is behind the current log. */
   get lag(): number {
     return Math.max(0, this.options.replica.logEndOffset - (this.copy?.logEndOffset ?? 0));
   }
 
-  /** Null before it is created. */
+  /** The future log in the target directory. Null until it has been created. */
   get future(): Log | null {
     return this.copy;
   }
 
-  /** Cancels the move, unless the swap has begun. */
+  /** Cancels the move, unless the future log has already replaced the current log. */
   stop(): void {
     this.stopped = true;
     this.cancelled.reject(new MoveStopped("the move was cancelled"));
   }
 
-  /** True when the log has moved; never rejects. */
+  /** Resolves with true when the log has moved, and with false if the move was cancelled or has failed. */
   async run(): Promise<boolean> {
     const { replica, source, target, logger } = this.options;
     try {
-      // Compaction could remove a record and its tombstone after only the record was copied.
+      // The log cleaner is paused during the move. Otherwise it could remove a record and its tombstone after only the
+      // record was copied, and the deleted key would come back.
       await source.cleaner.without(replica.name, () => this.move());
       logger.info(`Moved ${replica.name} from log directory ${source.path} to ${target.path}`);
       return true;
@@ -112,7 +115,8 @@ export class LogMove {
   private async move(): Promise<void> {
     const { replica, source, target } = this.options;
     const { topic, partition, topicId } = replica;
-    if (this.stopped) throw new MoveStopped("the move was cancelled"); // while waiting for the cleaner
+    // The move may have been cancelled while it waited for the log cleaner to pause.
+    if (this.stopped) throw new MoveStopped("the move was cancelled");
     let copy = await target.moving.create(topic, partition, topicId);
     this.copy = copy;
     this.options.logOpened?.(copy);
@@ -125,14 +129,18 @@ export class LogMove {
     this.copy = copy;
     await this.options.pause();
     try {
-      await inheritMarks(copy, replica.log); // the fetcher may have raised them
-      await this.catchUp(copy, false); // unthrottled: replication is paused
+      // The offsets up to which tombstones have been removed are copied again, because the fetcher may have raised them
+      // before it was paused.
+      await inheritMarks(copy, replica.log);
+      // This last part is not throttled, because the partition's replication is paused until it ends.
+      await this.catchUp(copy, false);
       this.swap(copy);
     } finally {
       this.options.resume();
     }
     const cleanedTo = source.cleaner.cleanedTo(replica.name);
-    // The copy is the partition's log now, so a full disk cannot end the move.
+    // The future log has become the partition's log, so the move can no longer be given up. On a full disk, the
+    // remaining steps wait for free space.
     const onFull = (error: unknown): void => {
       if (this.stopped) throw error;
     };
@@ -147,7 +155,7 @@ export class LogMove {
     await withDiskSpace({ clock: this.options.clock, onFull }, () => source.checkpoint());
   }
 
-  /** Copies and fsyncs until at most LAST_SLICE_BYTES are missing. */
+  /** Copies records to the future log and fsyncs it, until it lags by at most `LAST_SLICE_BYTES`. */
   private async catchUp(copy: Log, isThrottled: boolean): Promise<void> {
     const { clock, quota } = this.options;
     let unsyncedBytes = 0;
@@ -170,8 +178,8 @@ export class LogMove {
   }
 
   /**
-   * Restarts the copy if retention has deleted the records that it needs next. If the copy ends at 100, and the
-   * original now starts at 300, the copy is emptied, and continues with the batch that has offset 300.
+   * Restarts the future log (`copy`) if retention has deleted the records that it needs next. If it ends at 100, and
+   * the current log now starts at 300, it is emptied, and continues with the batch that has offset 300.
    */
   private async restartIfBehindLogStart(copy: Log): Promise<boolean> {
     const { log } = this.options.replica;
@@ -188,8 +196,8 @@ export class LogMove {
   }
 
   /**
-   * Replaces the original by the copy. If the copy ends at 990 and the original at 1,000, it first copies those ten
-   * records. It is synchronous, so that nothing is appended to either log meanwhile.
+   * Replaces the current log by the future log (`copy`). If that ends at 990 and the current log at 1,000, it first
+   * copies those ten records. It is synchronous, so that nothing is appended to either log meanwhile.
    */
   private swap(copy: Log): void {
     const { replica, source, target } = this.options;
@@ -245,7 +253,10 @@ function wholeBatchesOf(log: Log, offset: number): Uint8Array {
   return end === bytes.length ? bytes : bytes.subarray(0, end);
 }
 
-/** The base offset of the first batch, or the log start offset if that is lower or the log is empty. */
+/**
+ * The base offset of the first batch, which is below the log start offset if the log starts inside that batch.
+ * Otherwise, and for an empty log, the log start offset.
+ */
 function firstOffsetOf(log: Log): number {
   const bytes = wholeBatchesOf(log, log.logStartOffset);
   return bytes.length === 0 ? log.logStartOffset : Math.min(log.logStartOffset, batch.baseOffset(bytes, 0));

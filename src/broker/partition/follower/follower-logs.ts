@@ -23,23 +23,26 @@ import {
   resetToLeaderRange,
 } from "./offset-reset.ts";
 
-/** Most errors are brief, such as a leader that has not seen its election yet, so the first backoff is short. */
+/**
+ * The first backoff of a partition after a fetch error. It is short, because most errors are brief, such as that of a
+ * leader that has not learned of its election yet.
+ */
 export const BACKOFF_MIN_MS = 20;
-/** This many consecutive failures take some seconds, so the error is unlikely to be transient. */
+/** A partition's fetch error is logged as a warning after this many in a row. They take some seconds together. */
 const WARN_AFTER_FAILURES = 10;
 /** The shortest time between two warnings of one fetcher, however many partitions fail. */
 const WARN_EVERY_MS = 60_000;
 
-/** The fetcher, which decides what is requested. */
+/** What `FollowerLogs` needs from the replica fetcher, which builds and sends the fetch requests. */
 export interface FollowerLogsHost {
-  /** Stops fetching the partition in this leader epoch. */
+  /** Stops fetching the partition until it gets a new leader epoch. */
   drop(followed: FetchState): void;
-  /** A partition is no longer busy. */
+  /** Called when a partition's disk work or offset reset has ended, so that it can be fetched again. */
   workFinished(): void;
 }
 
 export class FollowerLogs {
-  /** Partitions that are left out of requests during disk work or an offset reset. */
+  /** The partitions that the fetcher leaves out of its fetch requests, because of disk work or an offset reset. */
   readonly busy = new Set<FetchState>();
   private readonly options: FetcherOptions;
   private readonly host: FollowerLogsHost;
@@ -50,18 +53,19 @@ export class FollowerLogs {
     this.host = host;
   }
 
-  /** Starts the disk work that must precede the first fetch. */
+  /** Truncates or fsyncs the partition's log, if that is needed before its first fetch from this leader. */
   prepare(followed: FetchState): void {
     const { log } = followed.replica;
-    // Without leader epochs divergence cannot be detected, so truncate to the high watermark.
+    // A log without leader epochs cannot be compared with the leader's, so it is truncated to the high watermark.
     if (log.epochs.latest === null && log.logEndOffset > log.highWatermark) {
       this.truncateFrom(followed, log.highWatermark, () => log.truncateTo(log.highWatermark));
-    } else this.ensureDurable(followed); // starts the fsync now if one is needed
+    } else this.ensureDurable(followed); // starts an fsync now if the first fetch would have to wait for one
   }
 
   /**
-   * Whether the log end offset may be sent as the fetch offset, which the leader takes as durable. If not, this starts
-   * an fsync and leaves the partition out of requests until that has ended.
+   * Whether the follower may fetch from its log end offset. The leader takes a fetch offset as an acknowledgement that
+   * all earlier records are durable. If they are not, this starts an fsync, and the partition is not fetched until that
+   * has ended.
    */
   ensureDurable(followed: FetchState): boolean {
     const { replica } = followed;
@@ -107,7 +111,8 @@ export class FollowerLogs {
       this.changeLog(followed, requestLease(this.leaderOf(followed), followed, clock));
       return;
     }
-    log.producers.historyEndsAt(highWatermark); // lets producer state tell catch-up from new records
+    // Batches below the leader's high watermark are old, so they do not postpone the expiration of their producer ids.
+    log.producers.historyEndsAt(highWatermark);
     try {
       if (records !== null && records.length > 0) {
         if (replica.repairs?.mayAppend(replica, records.length) === false) {
@@ -117,14 +122,16 @@ export class FollowerLogs {
         appendFetched(log, records, leaderEpoch, logStartOffset, replica.flushesBeforeAck);
       }
     } catch (cause) {
-      // A full disk must not keep the log start offset from advancing, which is what frees it.
+      // The append has failed for lack of disk space. The follower still adopts the leader's log start offset, because
+      // that lets it delete segments and so free space.
       if (cause instanceof KafkaError && cause.error === "KAFKA_STORAGE_ERROR") {
         replica.onLeaderFetchResponse(highWatermark, logStartOffset);
       }
       if (!(cause instanceof BeginsEarlier)) throw cause;
-      // This log is empty at offset 45, say, where the leader's log starts, but the leader's batch has 40 to 49. The
-      // log restarts at 40. The batch is appended now, because the leader would reject a fetch at 40.
-      const kept = new Uint8Array(records as Uint8Array); // the response is discarded meanwhile
+      // The leader's first batch begins below this log's end. For example, this log is empty at offset 45, where the
+      // leader's log starts, but the batch has 40 to 49. This log then restarts at 40. The batch is appended now,
+      // because the leader would reject a fetch at 40.
+      const kept = new Uint8Array(records as Uint8Array);
       assert(log.logEndOffset <= Math.max(log.logStartOffset, logStartOffset), "the log has only deleted records");
       const emptied = log.truncateFullyAndStartAt(cause.firstOffset);
       const appended = emptied.then(() => {
@@ -143,19 +150,24 @@ export class FollowerLogs {
   }
 
   /**
-   * The leader's log is corrupt at the fetch offset. If no other replica takes over, the batch may still be in the
-   * files that this replica had before it was copied again. The next fetch has the leader check its epoch.
+   * Called when the leader's log is corrupt at the fetch offset. A replica that is fetching its whole log again still
+   * has its old log, and appends the batch from there if it can. The leader validates that batch's leader epoch at the
+   * next fetch. Returns whether the old log has the batch.
    */
   private appendFormerBatch(followed: FetchState): boolean {
     const { replica, failures } = followed;
-    // After its first failed read, the leader serves the batches before the corrupt one.
+    // The follower retries first. After one failed read, the leader serves the valid batches before the corrupt one. If
+    // the ISR has other replicas, the follower retries longer, because one of them may become the leader.
     if (failures < (replica.role.isr.length > 1 ? WARN_AFTER_FAILURES : 1)) return false;
     const bytes = replica.repairs?.formerBatch(replica) ?? null;
     if (bytes !== null) this.changeLog(followed, prepareFormerBatch(this.leaderOf(followed), bytes));
     return bytes !== null;
   }
 
-  /** A new leader's high watermark may be below what is committed, so a copy must reach its log end offset too. */
+  /**
+   * For a replica that is fetching its whole log again: tells its repair when the log is complete. It must reach the
+   * leader's log end offset, because a new leader's high watermark may be below what is committed.
+   */
   private checkCopy(followed: FetchState): void {
     const { replica, leaderEndOffset } = followed;
     if (replica.repairs?.isCopying(replica) !== true || !followed.caughtUp || this.busy.has(followed)) return;
@@ -169,7 +181,10 @@ export class FollowerLogs {
     } else if (replica.heldOffset >= leaderEndOffset) replica.repairs.copied(replica);
   }
 
-  /** Leaves the partition out of requests until its next commit round, without a promise for each partition. */
+  /**
+   * Leaves the partition out of fetch requests until its appended records are durable. The log then calls back
+   * `committed`, which saves a promise for each partition and fetch.
+   */
   private commit(followed: FetchState): void {
     this.busy.add(followed);
     followed.replica.log.persistFor(followed, 0, false);
@@ -185,16 +200,21 @@ export class FollowerLogs {
     this.finishWork(followed, cause);
   }
 
-  /** Truncates to the diverging epoch. If this log lacks that epoch, the next response narrows it down further. */
+  /**
+   * Truncates the log to the end of the diverging epoch in the leader's response. If this log lacks that epoch, it is
+   * truncated to the end of an earlier one, and the next fetch response may ask for a further truncation.
+   */
   private truncate(followed: FetchState, { divergingEpoch: leader, highWatermark }: PartitionData): void {
     const { replica } = followed;
     const { log } = replica;
     const offset = truncationOffset(log, leader);
-    // Only a mirror's failback and an unclean election truncate records that were uploaded.
+    // If the offset is inside a segment that only tiered storage has in full, the log is truncated to that segment's
+    // start. That happens only after an unclean election, or in a topic that is mirrored from another cluster.
     const kept = replica.tier?.keptEndOffset(replica, offset) ?? offset;
     const truncate = async (): Promise<void> => {
       await log.truncateTo(kept);
-      // If the logs are equal now, a fetch session has no further response that could end a copy.
+      // If this log now equals the leader's, an incremental fetch session sends nothing more for the partition. So
+      // `caughtUp` is set here, or a repair that waits for the replica to catch up would never end.
       const isShared = (log.epochs.latest?.epoch ?? leader.epoch) === leader.epoch;
       followed.caughtUp = isShared && log.logEndOffset >= highWatermark;
     };
@@ -202,10 +222,10 @@ export class FollowerLogs {
   }
 
   /**
-   * Runs the truncation, after a copy of the records from `offset` on has been set aside if they may be committed.
+   * Runs the truncation. If the records from `offset` on may be committed, it first saves them in a `-stray` directory.
    *
-   * Example: the follower is in the ISR, its log ends at 100, and its high watermark is 90. A truncation to 95 needs no
-   * copy. One to 80, as after an unclean election, first copies the offsets 80 to 99 to a `-stray` directory.
+   * Example: the follower is in the ISR, its log ends at 100, and its high watermark is 90. After a clean election, a
+   * truncation to 95 saves nothing. A truncation to 80, as after an unclean election, first saves the offsets 80 to 99.
    */
   private truncateFrom(followed: FetchState, offset: number, truncate: Reset): void {
     assert(!followed.replica.isLeader, "replication truncates only a follower");
@@ -225,7 +245,10 @@ export class FollowerLogs {
     return keepDiverged(followed.replica, this.options.nodeId, offset, () => !followed.isDropped);
   }
 
-  /** Leaves the partition out of requests while a change is prepared and made. A new role waits only for the latter. */
+  /**
+   * Waits for `prepared`, which may query the leader, and then runs the log change that it resolves with. The partition
+   * is not fetched meanwhile. If the replica gets a new role, that waits for a running change, but not for `prepared`.
+   */
   private changeLog(followed: FetchState, prepared: Promise<Reset>): void {
     this.busy.add(followed);
     prepared
@@ -268,7 +291,7 @@ export class FollowerLogs {
     return resetToLeaderRange(leader, logger, (offset) => this.keepDiverged(followed, offset));
   }
 
-  /** Leaves the partition out of requests until the disk work has finished. */
+  /** Leaves the partition out of fetch requests until `disk`, a truncation or other change of its log, has finished. */
   private startDiskWork(followed: FetchState, disk: Promise<unknown>): void {
     this.busy.add(followed);
     this.trackDiskWork(followed, disk).then(
@@ -292,13 +315,14 @@ export class FollowerLogs {
   private finishWork(followed: FetchState, cause: unknown = null): void {
     this.busy.delete(followed);
     if (followed.isDropped) return;
-    followed.replica.changes.notify(); // consumers may be idle at an offset that was truncated
+    // This wakes the consumers' waiting fetches, because their offset may have been truncated away.
+    followed.replica.changes.notify();
     if (cause === null) this.checkCopy(followed);
     else this.failed(followed, cause);
     this.host.workFinished();
   }
 
-  /** A disk error fails the partition and its log directory. Any other error is retried after a backoff. */
+  /** After a disk error, the fetcher stops fetching the partition. Most other errors are retried after a backoff. */
   private failed(followed: FetchState, cause: unknown): void {
     const { clock, logger, settings, leaderId } = this.options;
     const { name } = followed.replica;
@@ -309,7 +333,9 @@ export class FollowerLogs {
       return;
     }
     if (cause instanceof MustBeCopied) {
-      this.host.drop(followed); // while it waits for its turn, each fetch would bring the same records
+      // The replica must fetch its whole log again, and waits for that repair. Until then, each fetch would only bring
+      // the same records, which it cannot append.
+      this.host.drop(followed);
       return;
     }
     const pauseMs = exponentialBackoffMs(BACKOFF_MIN_MS, followed.failures++, settings.backoffMs);
@@ -329,8 +355,11 @@ export class FollowerLogs {
 const isCorruption = (cause: unknown): boolean => cause instanceof KafkaError && cause.error === "CORRUPT_MESSAGE";
 
 /**
- * The CRC does not cover a batch's leader epoch, and the leader may not have noticed a wrong one yet. A copy that took
- * it would replace former files in which the batch is valid. @throws KafkaError
+ * Rejects fetched batches whose leader epochs decrease. The CRC does not cover a batch's leader epoch, so the leader
+ * may not have noticed a corrupt one. A replica that is fetching its whole log again would otherwise store that batch,
+ * and then delete its old log, in which the batch is valid.
+ *
+ * @throws KafkaError
  */
 function checkEpochOrder(records: Uint8Array): void {
   let highest = NO_LEADER_EPOCH;

@@ -19,13 +19,13 @@ export interface FollowedLeader {
   readonly leaderEpoch: number;
 }
 
-/** Changes the log. The fetcher calls it only if it still follows that leader. */
+/** Truncates or otherwise changes the follower's log. The fetcher calls it only if the leader is still the same. */
 export type Reset = () => Promise<unknown>;
 
 /**
- * After OFFSET_OUT_OF_RANGE. Say the follower's log ends at 100. If the leader's ends at 80, as after an unclean
- * election, the follower truncates to 80. If the leader's starts at 300, the follower empties its log, and continues at
- * 300.
+ * Handles OFFSET_OUT_OF_RANGE: asks the leader for its offsets, and returns the change to make to the follower's log.
+ * Say that log ends at 100. If the leader's ends at 80, as after an unclean election, the follower truncates to 80. If
+ * the leader's starts at 300, the follower empties its log, and continues at 300.
  */
 export async function resetToLeaderRange(
   leader: FollowedLeader,
@@ -49,7 +49,8 @@ export async function resetToLeaderRange(
     };
   }
   const leaderStart = await leaderOffset(leader, "earliest");
-  // The logs overlap, so an election or a restart is under way. The error makes the fetcher back off.
+  // The follower's log end offset is within the leader's log after all, so the leader's error came from an election or
+  // a restart. Throwing makes the fetcher back off and fetch again.
   if (leaderStart <= log.logEndOffset) throw new KafkaError("OFFSET_OUT_OF_RANGE");
   return () => {
     assert(log.logEndOffset < leaderStart, "the leader has deleted every record of this log");
@@ -65,7 +66,8 @@ export async function resetAfterRemoteTier(leader: FollowedLeader): Promise<Rese
   if (tier === null) throw new Error("the leader has moved records to tiered storage, which is not enabled here");
   const localStart = await leaderOffset(leader, "earliestLocal");
   const logStartOffset = await leaderOffset(leader, "earliest");
-  // Retention on the leader has overtaken the response: the next fetch gets OFFSET_OUT_OF_RANGE.
+  // The leader's log has changed since its error, for example by retention, so there are no remote records to skip.
+  // Throwing makes the fetcher back off and fetch again.
   if (localStart <= Math.max(logStartOffset, replica.logEndOffset)) throw new KafkaError("OFFSET_OUT_OF_RANGE");
   const history = await tier.historyAt(replica, localStart - 1, (epoch, offset) => isInEpoch(leader, epoch, offset));
   return () => {
@@ -84,7 +86,7 @@ export async function leaderOffset(leader: FollowedLeader, place: keyof typeof t
   return checked(partitions?.find((each) => each.partitionIndex === partition)).offset;
 }
 
-/** Whether the leader has that epoch, and it ends after the offset. */
+/** Asks the leader whether its log has that leader epoch, and whether the epoch ends after `offset` there. */
 async function isInEpoch(leader: FollowedLeader, epoch: number, offset: number): Promise<boolean> {
   const { nodeId, channel, timeoutMs, leaderEpoch } = leader;
   const { topic, partition } = leader.replica;

@@ -1,6 +1,7 @@
 /**
- * The driver of `copy-machine.ts` for a database: it turns records and what it finds there into events, and stores the
- * results. A task plans with the states that it last read, and its transaction checks that they still hold.
+ * Tracks each *copy*: a target table that the JDBC sink keeps equal to a change capture source's table. It turns
+ * records into events for the state machine in `copy-machine.ts`, and stores the resulting states in the database. A
+ * task plans a batch's writes with its cached states, and checks in the write transaction that they are unchanged.
  */
 
 import { printable } from "../../../common/runtime/object-store/s3-errors.ts";
@@ -47,18 +48,24 @@ const CACHED_COPIES_MAX = 10_000;
 const PUBLISH_RETRY_MS = 5_000;
 
 const GRANT_STEP = "Grant the sink's user CREATE, restart the task";
-/** Stands in the remedy for a table of which the task has had no record. */
+/** The placeholder for the topic in the status's advice, for a table of which this task has seen no record. */
 const UNKNOWN_TOPICS: CopyTopics = { topic: "", sourceTopic: "TOPIC" };
 const UNTRACKED = "The sink's user may not create its table of states, so a snapshot removes no rows";
 
-/** An event, or what finds it from the present state while no other task can change that. Null for none. */
+/**
+ * An event for a table's state machine, or a function that derives the event from the table's stored state while that
+ * is locked against other tasks. The function returns null if there is nothing to apply.
+ */
 type EventSource = CopyEvent | ((now: StoredCopy, save: SaveState) => Promise<CopyEvent | null>);
 
 function topicsOf({ record: { origin }, mark }: Destination): CopyTopics {
   return { topic: origin.topic, sourceTopic: mark?.topic ?? origin.topic };
 }
 
-/** Where a change goes: to `table`, and its key also to `keys`. */
+/**
+ * Where a record is written: its row goes to `table`. If `keys` is set, its key also goes to that table, which collects
+ * the keys of a running snapshot.
+ */
 export interface Route {
   readonly table: TargetName;
   readonly keys: Table | null;
@@ -72,27 +79,30 @@ export class Copies {
   readonly #context: SinkTaskContext;
   readonly #states: CopyStates;
   readonly #rebuilds: Rebuilds;
-  /** Null for a copy that has no state. */
+  /** The last state that this task has read for each target table. Null for a table that has no stored state. */
   #cache = new BoundedCache<StoredCopy | null>(CACHED_COPIES_MAX);
   readonly #feeds = new BoundedCache<string>(CACHED_COPIES_MAX);
-  /** The copies whose tables this task has seen. */
+  /** The names of the change capture target tables that this task has found or created in the database. */
   readonly #seen = new BoundedCache<true>(CACHED_COPIES_MAX);
-  /** The same copies, by the quoted names of their tables. */
+  /**
+   * For each target table that this task has found or created, by quoted SQL name: its topics and its sink-side name.
+   */
   readonly #owners = new BoundedCache<CopyTopics & { readonly copy: string }>(CACHED_COPIES_MAX);
-  /** By copy: why its snapshot could not be published, and when to try again. */
+  /** By target table: why its finished snapshot could not be applied to it, and when to try again. */
   readonly #blocked = new Map<string, { readonly problem: string; readonly retryAtMs: number }>();
   /**
-   * The copies whose states could not be stored, for lack of a privilege or a valid name, each as the status has it.
+   * The target tables whose snapshot state the sink could not store, for lack of a privilege or a valid table name. The
+   * value is the table's entry in the task's status, or null if there is nothing to report yet.
    */
   readonly #unstored = new Map<string, TableState | null>();
   /**
-   * By copy and revision of its state: why its table could not be changed for a record of the present batch. Each
-   * attempt makes the writer plan the batch again, so there must be only one.
+   * The errors with which a table could not be created or altered for the current batch, by table and state revision.
+   * Each attempt makes the task plan the batch again, so a failed one is remembered instead of being repeated forever.
    */
   readonly #obstacles = new Map<string, Misfit>();
-  /** The source has ended some snapshot that is not yet published. */
+  /** The source has finished a snapshot of some table, but the sink has not yet removed the rows that it lacks. */
   isBusy = false;
-  /** This task has changed a state since the last upkeep. */
+  /** This task has changed the state of a table since the last call of `upkeep`. */
   hasChanged = false;
 
   constructor(target: Target, tables: Tables, dialect: Dialect, options: SinkOptions, context: SinkTaskContext) {
@@ -115,8 +125,8 @@ export class Copies {
   }
 
   /**
-   * Whether the source has taken a snapshot since the record, which has the record's row if that still exists. Unlike
-   * `isSuperseded`, this also holds for a sink that ignores deletes, whose snapshots remove no rows.
+   * Whether the source has begun a newer snapshot of the table since it sent this record. That snapshot has the
+   * record's row, if the row still exists. Unlike `isSuperseded`, this also holds for a sink that ignores deletes.
    */
   isReadAgain({ table, record, mark }: Destination): boolean {
     const state = this.#cache.get(table);
@@ -127,7 +137,10 @@ export class Copies {
     return this.#cache.get(table)?.isShared === true;
   }
 
-  /** Lets a later task notice that the topic of a paused record was deleted and created again. */
+  /**
+   * Stores the offset and topic id of a record that could not be written, so that its partition was paused. A later
+   * task can then notice if the topic was deleted and created again meanwhile, which loses that record.
+   */
   async notePause(destination: Destination): Promise<void> {
     const { topic, partition, offset } = destination.record.origin;
     const topicId = this.#context.topicId(topic);
@@ -137,7 +150,10 @@ export class Copies {
       await this.#apply(destination, { type: "paused", at: { topic, partition, offset, topicId } });
   }
 
-  /** Notes that a late change in the table of `cause` is about to change rows of this table. */
+  /**
+   * Marks the table `child` as incomplete. The record `cause` was delayed by a paused partition, and writing it now is
+   * about to change rows of `child` through a cascading foreign key, which may undo newer changes there.
+   */
   async cascaded(child: TargetName, cause: Destination): Promise<void> {
     const { copy, ...topics } = await this.#ownerOf(child, cause);
     const { topic, partition } = cause.record.origin;
@@ -150,7 +166,7 @@ export class Copies {
     this.#unstored.set(copy, { table: copy, topic: topics.sourceTopic, state: "incomplete", reason: text, remedy });
   }
 
-  /** Null if the database takes the table's name. */
+  /** Returns the error if the record's table name is not valid in the database, and null if it is valid. */
   checkName(destination: Destination): Misfit | null {
     try {
       this.#tables.nameOf(destination.table);
@@ -164,7 +180,10 @@ export class Copies {
     }
   }
 
-  /** Notes what the record says about its table's snapshot. Returns the state under which it is to be written. */
+  /**
+   * Updates the table's state if the record begins, continues or ends a snapshot of the source table. Returns the state
+   * that decides how the record is written, or null if the table has none.
+   */
   async track(destination: Destination): Promise<StoredCopy | null> {
     const { table: copy, mark, record } = destination;
     let state = this.#cache.get(copy);
@@ -184,7 +203,10 @@ export class Copies {
     return this.#apply(destination, { type: "progressed", mark, end, position: record.origin });
   }
 
-  /** Call it before a change is written whose table is not cached. A table that is created now may lack older rows. */
+  /**
+   * Call it before a record is written to a table that this task has not cached. If the table is missing although the
+   * sink has read records for it before, it is marked as incomplete, because a new table would lack those rows.
+   */
   async checkTable(change: Change, state: StoredCopy | null): Promise<void> {
     if (!change.isCaptured || change.kind !== "write" || !this.#options.createsTables) return;
     if (state?.snapshot?.mode === "rebuild" || this.#unstored.has(change.table)) return;
@@ -192,12 +214,12 @@ export class Copies {
     if (state !== null && stepCopy(state, event).state === state) return;
     const exists = (): Promise<boolean> => this.#target.exists(this.#tables.nameOf(change.table));
     if ((await exists()) || !(await this.#hadRecords(change))) return;
-    // Another task may have created the table, and committed its records, meanwhile.
+    // The check is repeated under the lock: another task may have created the table and committed offsets meanwhile.
     await this.#apply(change, async () => ((await exists()) ? null : event));
     if (this.#unstored.has(change.table)) this.#noteUnstored(change, FAULTS.createdLate);
   }
 
-  /** Call it when the table for a change has been found or created. */
+  /** Call it when the record's table has been found or created. From then on, a missing table counts as lost rows. */
   async foundTable(change: Change, state: StoredCopy | null, table: Table): Promise<void> {
     if (change.isCaptured && !this.#seen.get(change.table)) {
       this.#seen.set(change.table, true);
@@ -207,10 +229,14 @@ export class Copies {
     if (state?.awaitsTable) await this.#apply(change, { type: "tableCreated" });
   }
 
-  /** Null if there is nothing to write, or if the state has changed and the batch is planned again. @throws Misfit */
+  /**
+   * Chooses the tables to which the record is written. Null if there is nothing to write, or if the table's state has
+   * just changed, so that the caller plans the batch again.
+   * @throws Misfit if the table's definition cannot take the record
+   */
   async route(change: Change, state: StoredCopy | null): Promise<Route | null> {
     const table = this.#tables.nameOf(change.table);
-    // Its key is invented, and it only shows the columns of an empty table.
+    // The snapshot of an empty table ends with a delete of a made-up key. That record only carries the table's columns.
     const isInvented = change.kind === "delete" && change.mark?.phase === "last";
     const snapshot = state?.snapshot ?? null;
     if (state === null || snapshot === null || snapshot.mode === "upsert" || snapshot.mode === "fresh")
@@ -234,8 +260,9 @@ export class Copies {
   }
 
   /**
-   * The snapshot of an empty table has not always shown its columns. Returns what is still in the change's way, or null
-   * if the table was replaced or its state has changed, so that the batch is planned again.
+   * Handles a record that does not fit its table (`misfit`). If the table is still empty after its snapshot, the sink
+   * may never have learned its real columns, so it creates the table again from this record. Returns the error that
+   * remains, or null if the table or its state has changed, so that the caller plans the batch again.
    */
   async replaceIfEmpty(change: Change, state: StoredCopy | null, misfit: Misfit): Promise<Misfit | null> {
     const isComplete = state !== null && state.snapshot === null && state.fault === null && !state.isShared;
@@ -243,7 +270,7 @@ export class Copies {
     const replace: EventSource = async (now, save) => {
       if (now.revision !== state.revision) return null;
       const isReplaced = await this.#rebuilds.recreateIfEmpty(change, now.slot).catch((error: Error) => {
-        // A policy or a view keeps the empty table from being replaced.
+        // A row security policy, or a view that depends on the empty table, can prevent its replacement.
         const isKept = error instanceof Misfit || this.#dialect.failureOf(error).isDependedOn;
         throw isKept ? new Misfit(`${misfit.message}, and ${error.message}`) : error;
       });
@@ -260,14 +287,14 @@ export class Copies {
     }
   }
 
-  /** Notes that the table's definition makes the sink skip records. */
+  /** Marks the table as incomplete, because the sink skips a record that does not fit the table's definition. */
   async skipped(destination: Destination, state: StoredCopy | null, { message }: Misfit): Promise<void> {
     const text = `Records of ${shown(destination.table)} are skipped. ${printable(message, [])}`;
     if (this.#unstored.has(destination.table)) return this.#noteUnstored(destination, `${text}. ${UNTRACKED}`);
-    // Different messages can alternate, so the first one stands.
+    // Only the first error is stored. Otherwise two alternating errors would rewrite the state for every record.
     if (standingFault(state)?.code === "skipped") return;
     await this.#apply(destination, async (now) => {
-      // The record was judged by an outdated state, and is planned again.
+      // Another task has changed the state since the record was found not to fit, so the record is tried again.
       if (now.revision !== (state?.revision ?? 0)) return null;
       this.#context.log("warn", text);
       return { type: "skipped", text };
@@ -275,8 +302,8 @@ export class Copies {
   }
 
   /**
-   * Notes rows of one copy that it cannot take in full, until later changes of them are written. False if the copy's
-   * state cannot be stored, so that the rows would be forgotten.
+   * Stores the keys of rows that the sink could not write in full to one table. The table counts as incomplete until a
+   * later change of each row is written. Returns false if the keys cannot be stored, and so would be forgotten.
    */
   async reject(rows: readonly Destination[], message: string): Promise<boolean> {
     const first = rows[0] as Destination;
@@ -294,14 +321,18 @@ export class Copies {
     return state !== null;
   }
 
-  /** Call it when a whole later version of a rejected row, or its deletion, is committed. */
+  /**
+   * Takes a row off the list of those that could not be written. Call it when a later version of the row, or its
+   * deletion, has been committed.
+   */
   async repaired(destination: Destination): Promise<void> {
     await this.#apply(destination, { type: "repaired", key: keyDigest(destination.record) });
   }
 
   /**
-   * Notes missed records in the state of the topic's copy. Otherwise the rest of a snapshot would pass for the whole
-   * table, and remove the other rows. `record` is one of that topic. False if the copy is not known yet.
+   * Stores that the sink has missed records of a topic, in the state of the table that the topic feeds. Otherwise the
+   * rest of a snapshot would pass for the whole table, and the other rows would be deleted. `record` is any record of
+   * that topic, and identifies the table. Returns false if the table is not known yet.
    */
   async missed(gap: TopicGap, record: SinkRecord | undefined): Promise<boolean> {
     const { topic, reason, atMs } = gap;
@@ -320,11 +351,12 @@ export class Copies {
   }
 
   /**
-   * The source table is gone, so its snapshot never ends. The copy stays, and the snapshot's late records are skipped.
+   * Handles the source's notice that its table was dropped, so that a running snapshot will never end. The target table
+   * stays, and any later records of that snapshot are skipped.
    */
   async abandon(record: SinkRecord, mark: ReadingMark): Promise<void> {
     const { topic } = record.origin;
-    // A tombstone names no table if the name comes from the envelope.
+    // If table names come from a field of the record's value, a tombstone names no table. The stored states do.
     const table =
       destinationOf(record, this.#options)?.table ??
       [...(await this.#states.readAll())].find(([, state]) => state.sourceTopic === mark.topic)?.[0];
@@ -336,9 +368,10 @@ export class Copies {
   }
 
   /**
-   * In the transaction, before its writes: whether the states that exist are still those of the plan. They then
-   * stay so.
-   * After its writes: whether the other copies still have none. A snapshot that has written one of these rows has one.
+   * Whether the tables' stored states are still those with which the batch was planned. The write transaction calls it
+   * twice. Before its writes (`isBefore`), it checks the tables that had a state, and locks those states until it ends.
+   * After its writes, it checks that the other tables still have none, since a new state means that another task has
+   * begun a snapshot, which may have written the same rows.
    */
   async areCurrent(planned: ReadonlyMap<string, StoredCopy | null>, isBefore: boolean): Promise<boolean> {
     const copies = [...planned].filter(([, state]) => (state !== null) === isBefore).map(([copy]) => copy);
@@ -346,13 +379,16 @@ export class Copies {
     return copies.every((copy) => states.get(copy)?.revision === planned.get(copy)?.revision);
   }
 
-  /** Publishes the snapshots that all tasks have written. Returns the copies that are not complete. */
+  /**
+   * Finishes each snapshot whose records all tasks have written, by deleting the rows that it lacks or swapping in its
+   * new table. Returns the status of each table that is not complete.
+   */
   async upkeep(): Promise<TableState[]> {
     const states = await this.#states.readAll();
     for (const [copy, state] of states) if (state.pausedAt) states.set(copy, await this.#followPause(copy, state));
     for (const [copy, state] of states) {
       if (state.end === null || !awaitsTasks(state)) continue;
-      // The task that publishes sees the progress of the others only in their committed offsets.
+      // A task sees how far the other tasks have written only in their committed offsets, so each task commits now.
       this.#context.requestCommit();
       if (performance.now() < (this.#blocked.get(copy)?.retryAtMs ?? 0)) continue;
       if (
@@ -388,7 +424,11 @@ export class Copies {
     this.#unstored.set(table, { table, topic, state: "incomplete", reason, remedy: rereadRemedy(topic, step) });
   }
 
-  /** Forgets the paused record once it is committed. If its topic was created again before that, it is lost. */
+  /**
+   * Checks on the record at which a partition was paused because it could not be written. Once the committed offset has
+   * passed it, it is forgotten. If its topic was deleted and created again before that, the record is lost, and the
+   * table is marked as incomplete.
+   */
   async #followPause(copy: string, state: StoredCopy): Promise<StoredCopy> {
     const { topic, partition, offset, topicId } = state.pausedAt as PausedRecord;
     if ((this.#context.topicId(topic) ?? topicId) !== topicId) {
@@ -397,13 +437,16 @@ export class Copies {
       await this.#transition(copy, state, { type: "gap", text, atMs: Date.now(), ends, precedesState: false });
     } else {
       const committed = await this.#context.committedOffsets?.(topic, partition + 1);
-      // Only a task that reads the topic knows whether these offsets are of the same one.
+      // Only a task that consumes the topic knows its id, and so whether the committed offsets are of the same topic.
       if (this.#context.topicId(topic) === null || (committed?.[partition] ?? 0) <= offset) return state;
     }
     return (await this.#transition(copy, state, { type: "paused", at: undefined })) ?? state;
   }
 
-  /** The copy that has this table. Another task may write it, so as a last resort it is named like its parent. */
+  /**
+   * Finds the sink's name and the topics of a database table that a foreign key links to the table of `parent`. If only
+   * another task writes it, and it has no stored state, the name is derived from that of the parent's table.
+   */
   async #ownerOf(table: TargetName, parent: Destination): Promise<CopyTopics & { readonly copy: string }> {
     const known = this.#owners.get(this.#target.quote(table));
     if (known !== undefined) return known;
@@ -421,7 +464,10 @@ export class Copies {
     return topic === undefined || hasCommitted(this.#context, topic, await readingEnds(this.#context, topic));
   }
 
-  /** At a new snapshot: if the source says that the table's first feed is gone, this topic takes the table over. */
+  /**
+   * Called when a snapshot begins. If the record's header says that the source table was renamed, and the target table
+   * was fed by the topic of the old name, the record's topic becomes the one that feeds it.
+   */
   async #followRename(destination: Destination, state: StoredCopy | null): Promise<StoredCopy | null> {
     const { table: copy, record } = destination;
     const formerTopic = headerText(record.headers, FORMER_TOPIC_HEADER);
@@ -439,7 +485,7 @@ export class Copies {
     )
       return true;
     let first = this.#feeds.get(copy);
-    // Another task may have replaced the table since.
+    // A cached source that differs is read again from the table's comment: another task may have replaced the table.
     if (first === undefined || differ(first, feed))
       first = this.#feeds.set(copy, firstFeedOf(await this.#tables.find(this.#tables.nameOf(copy))) ?? first ?? feed);
     return differ(first, feed) && topicOfFeed(first) !== state?.formerTopic;
@@ -451,11 +497,11 @@ export class Copies {
     return this.#apply(destination, { type: "shared", isSimilar });
   }
 
-  /** Whether the sink has read records for this copy before. */
+  /** Whether the sink has read records for this target table before, in this task or as its committed offsets show. */
   async #hadRecords({ table, record, feed }: Destination): Promise<boolean> {
     if (this.#seen.get(table)) return true;
     const { topic } = record.origin;
-    // One topic has the records of several tables, so its offsets say nothing about this one.
+    // This topic has the records of several tables, so its committed offsets say nothing about this table.
     if (this.#options.tableFormat.includes("${source.") && !feed.endsWith(` ${topic}`)) return false;
     const { length } = await this.#context.offsetRanges(topic);
     return ((await this.#context.committedOffsets?.(topic, length)) ?? []).some((offset) => (offset ?? 0) > 0);
@@ -482,7 +528,8 @@ export class Copies {
   async #decide(change: Change, id: number): Promise<void> {
     await this.#apply(change, async (now) => {
       if (now.id !== id || now.snapshot?.mode !== "undecided") return null;
-      // A snapshot that stays undecided is that of an empty table, so its first row cannot just be a bad record.
+      // An error here is not treated as one bad record, which could be skipped. If all rows were skipped like that, the
+      // snapshot would look like that of an empty table, and the sink would delete all rows at its end.
       const decision = await this.#rebuilds.decide(change, now).catch((error: Error) => {
         throw error instanceof DataError || this.#dialect.failureOf(error).isBadRecord
           ? new Misfit(error.message)
@@ -492,7 +539,10 @@ export class Copies {
     });
   }
 
-  /** The source has a new column with the name of one that it dropped, whose values must not stay. */
+  /**
+   * Drops a column now that was to be dropped at the snapshot's end, if the record has a column of that name again. The
+   * source has then added a new column with the old name, and the old values must not stay. Returns whether it did.
+   */
   async #dropReused(change: Change, table: Table, { obsolete }: CopySnapshot): Promise<boolean> {
     const reused = change.fields
       .map(({ name }) => this.#target.columnOf(table, name)?.name ?? "")
@@ -507,7 +557,11 @@ export class Copies {
     return true;
   }
 
-  /** A table of the snapshot is missing: another task has moved on or died while publishing, or the user dropped it. */
+  /**
+   * Handles a table that is missing while a snapshot writes to it. If another task has changed the state, nothing is to
+   * be done. If a task died while it swapped the new table in, the snapshot is finished now. Otherwise a user has
+   * dropped the table, and the target table is marked as incomplete.
+   */
   async #recover(destination: Destination, planned: StoredCopy): Promise<void> {
     await this.#apply(destination, async (now) => {
       if (now.revision !== planned.revision || now.snapshot === null) return null;
@@ -515,7 +569,10 @@ export class Copies {
     });
   }
 
-  /** A view or a long query can keep one table from being published, which must not stop the others. */
+  /**
+   * Tries to finish a table's snapshot. A dependent view or a long query can block that. The error is then shown in the
+   * status and retried later, so that it does not stop the other tables.
+   */
   async #tryToEnd(copy: string, state: StoredCopy): Promise<StoredCopy> {
     try {
       return (await this.#transition(copy, state, (now) => this.#written(copy, now, state.id))) ?? state;
@@ -536,7 +593,10 @@ export class Copies {
     };
   }
 
-  /** Null if the copy has no state afterwards, as when that cannot be stored. */
+  /**
+   * Applies the event to the state of the record's table, and returns the new state. Null if the table has no state
+   * afterwards, as when the sink may not create its state table.
+   */
   #apply(destination: Destination, event: EventSource): Promise<StoredCopy | null> {
     return this.#applyTo(destination.table, topicsOf(destination), event);
   }
@@ -554,7 +614,10 @@ export class Copies {
     return this.#transition(copy, { ...newCopy(topics), revision: 0 }, event);
   }
 
-  /** Applies an event to the copy's present state, or `initial` if it has none, while no other task does so. */
+  /**
+   * Applies an event to the table's stored state, or to `initial` if it has none, and performs the resulting table
+   * changes. A database lock keeps other tasks from doing the same meanwhile.
+   */
   async #transition(copy: string, initial: StoredCopy, source: EventSource): Promise<StoredCopy | null> {
     const target = this.#target;
     try {

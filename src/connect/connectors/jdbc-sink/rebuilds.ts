@@ -1,6 +1,8 @@
 /**
- * The steps of a reading that change tables: its work table is created, and at the end the result is published. Each
- * runs inside `exclusively`, and can be repeated, because MySQL commits its statements one by one.
+ * The SQL steps by which the sink brings a table in line with a new snapshot of its source table. During the snapshot,
+ * a *work table* collects either its keys or its rows. At the end, the sink deletes the rows with other keys, or swaps
+ * the work table in. Each step runs under the table's lock (`exclusively`). It can be repeated after a crash, because
+ * MySQL commits DDL statements one by one.
  */
 import { type CopySnapshot, type CopyState, type CopyStep, stepCopy } from "../sink-support/copy-machine.ts";
 import { assertMayRemoveRows } from "../sink-support/row-removal.ts";
@@ -10,7 +12,7 @@ import type { Column, Table, Target, TargetName } from "./dialect.ts";
 import { firstFeedOf, topicOfFeed } from "./feeds.ts";
 import { commentFor, hasType, type Tables } from "./tables.ts";
 
-/** Stores the state. */
+/** Writes a table's snapshot progress to the sink's state table in the target database. */
 export type SaveState = (state: CopyState) => Promise<void>;
 
 export class Rebuilds {
@@ -24,12 +26,21 @@ export class Rebuilds {
     this.#states = states;
   }
 
-  /** It is in the schema of its table, so that it can take that table's place. */
+  /**
+   * The name of the work table, which collects a snapshot's keys or rows. It is in the same database schema as the
+   * target table, so that it can be renamed to take that table's place.
+   */
   workName(copy: string, table: Table | null, slot: number): TargetName {
     return this.#states.workName(copy, (table ?? this.#tables.nameOf(copy)).schema, slot);
   }
 
-  /** Chooses the mode from the reading's first row, and creates the work table. @throws Misfit */
+  /**
+   * Chooses how a snapshot is applied, from its first row. `fresh`: there is no table yet. `rebuild`: the rows go to a
+   * new table, which replaces the old one at the end. `merge`: the rows go to the existing table, and their keys to a
+   * helper table, so that the other rows can be deleted at the end. It creates that new table or helper table.
+   *
+   * @throws Misfit if the existing table cannot take the row
+   */
   async decide(change: Change, { slot, formerTopic }: CopyState): Promise<Pick<CopySnapshot, "mode" | "obsolete">> {
     const [target, tables] = [this.#target, this.#tables];
     const table = await target.describe(tables.nameOf(change.table));
@@ -37,7 +48,8 @@ export class Rebuilds {
     const work = this.workName(change.table, table, slot);
     await this.#drop(work);
     const isOwn = tables.isOwn(table);
-    // Late records of the former topic must not reach the new version.
+    // The source table was renamed, so another topic now feeds this table. The table is rebuilt, so that late records
+    // of the previous topic do not end up in it.
     const isTakenOver = formerTopic !== undefined && topicOfFeed(firstFeedOf(table)) === formerTopic;
     if (isOwn && (isTakenOver || !tables.canBecome(table, change))) {
       await target.create(work, change.key, change.fields.filter(hasType), commentFor(change));
@@ -56,7 +68,10 @@ export class Rebuilds {
     return { mode: "merge", obsolete: obsolete.map(({ name }) => name) };
   }
 
-  /** Replaces one of the sink's own tables that has no rows by one with the change's columns. False if it has rows. */
+  /**
+   * If the sink created the record's table, and it has no rows, replaces it by a table with the record's columns.
+   * Returns whether it has done so.
+   */
   async recreateIfEmpty(change: Change, slot: number): Promise<boolean> {
     const target = this.#target;
     const table = await target.describe(this.#tables.nameOf(change.table));
@@ -70,15 +85,19 @@ export class Rebuilds {
     return true;
   }
 
-  /** Whether the tables exist that a merge or a rebuild has written. */
+  /**
+   * Whether the tables that the running snapshot has written still exist: the work table that collects its keys or
+   * rows, and the target table too, unless the work table is going to replace that.
+   */
   async hasTables(copy: string, { slot, snapshot }: CopyState): Promise<boolean> {
     const table = await this.#target.describe(this.#tables.nameOf(copy));
     return (table !== null || snapshot?.mode === "rebuild") && this.#target.exists(this.workName(copy, table, slot));
   }
 
   /**
-   * Performs the step's effect, and stores its state. If the table has the keys 1, 2 and 3, and the snapshot has 1 and
-   * 3, `prune` deletes the row with key 2. `replace` swaps in the work table, which has the other two rows.
+   * Makes the table changes that the state machine has chosen in `step`, and stores the new state. Say the table has
+   * the keys 1, 2 and 3, and the finished snapshot has 1 and 3. The effect `prune` deletes the row with key 2. The
+   * effect `replace` swaps in a new table, into which the snapshot has written the rows 1 and 3.
    */
   async perform(copy: string, before: CopyState, step: CopyStep, save: SaveState): Promise<void> {
     assertMayRemoveRows(before, step);
@@ -102,7 +121,8 @@ export class Rebuilds {
       const condition = effect === "prune" ? unseenIn(table, await workTable()) : "";
       await this.dropColumns(table, before.snapshot?.obsolete ?? []);
       await target.transaction(async () => {
-        // First, because it waits for the writes that are under way, and holds up later ones.
+        // The state is updated before the DELETE. Its row lock waits for the other tasks' open write transactions, and
+        // blocks their later ones until this transaction ends.
         await save(state);
         await target.query(`DELETE FROM ${table.quotedName}${condition}`);
       });
@@ -128,7 +148,7 @@ export class Rebuilds {
   }
 }
 
-/** The condition for the rows whose keys the work table lacks. */
+/** The WHERE clause that selects the rows of `table` whose primary keys are not in the table `keys`. */
 function unseenIn(table: Table, keys: Table): string {
   const matches = [...keys.columns.values()].map(
     ({ quotedName }) => `k.${quotedName} = ${table.quotedName}.${quotedName}`,

@@ -1,10 +1,13 @@
-/** Removes old manifests, and the objects that only they need. */
+/** Removes old backups from the backup store: each one's manifest, and the data objects that no later backup needs. */
 import { assert } from "../../../../base/assert.ts";
 import { SMALL_REQUESTS, type Transfer } from "../transfer.ts";
 import { type Archive, manifestKey } from "./archive.ts";
 import { keptSinceMs, lossesOf } from "./losses.ts";
 
-/** Applies `--keep`, counted from the last backup. Resolves with the number of removed backups. */
+/**
+ * Removes the backups that the option `--keep` no longer covers. That period counts back from the time of the last
+ * backup, not from now. Resolves with the number of removed backups.
+ */
 export async function applyKeep(archive: Archive, keepMs: number, transfer: Transfer): Promise<number> {
   const last = await archive.firstBackup((await archive.sequences()).reverse());
   if (last === null) return 0;
@@ -12,9 +15,11 @@ export async function applyKeep(archive: Archive, keepMs: number, transfer: Tran
 }
 
 /**
- * Keeps every time from `sinceMs` on restorable, so the last backup before it stays too. An object is deleted only
- * after all manifests that need it, and before the one that lists it as released. Resolves with the number of removed
- * backups.
+ * Removes old backups, but keeps every time from `sinceMs` on restorable, so the last backup before it stays too.
+ * Resolves with the number of removed backups.
+ *
+ * A backup's manifest lists as `released` the objects that only earlier backups need. They are deleted after those
+ * earlier manifests and before this one, so an interruption leaves no backup incomplete and no object unlisted.
  *
  * Example: backups 1 to 4 are from 01:00, 02:00, 03:00 and 04:00, and `sinceMs` is 03:30. Backups 1 and 2 are removed.
  * Backup 3 stays, because a restore as of 03:30 begins with it.
@@ -33,7 +38,7 @@ export async function prune(archive: Archive, sinceMs: number, transfer: Transfe
   let removed = 0;
   for (const sequence of old.filter((each) => each <= oldestKept)) {
     const manifest = await archive.findManifest(sequence);
-    if (manifest === null) continue; // another process is pruning too
+    if (manifest === null) continue; // another process that prunes this store has deleted it
     await transfer.each(manifest.released, SMALL_REQUESTS, (key) => store.delete(key));
     if (sequence === oldestKept) break;
     await store.delete(manifestKey(sequence));

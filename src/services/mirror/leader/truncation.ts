@@ -1,4 +1,7 @@
-/** Truncates the log of a mirror topic's leader, which no other leader ever does. */
+/**
+ * Truncates the leader's log of a mirror topic, which is a topic that is replicated from another cluster, its *source*.
+ * The leaders of other topics never truncate.
+ */
 import { assert } from "../../../../base/assert.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import { appendFetched } from "../../../broker/partition/follower/append.ts";
@@ -7,7 +10,10 @@ import type { MirrorContext } from "../context.ts";
 
 const STORE_RETRY_MS = 1_000;
 
-/** Changes the log while the replica's role cannot change, so that no fetcher starts on it. */
+/**
+ * Runs `change` on the leader's log while metadata updates are held back. So the replica cannot become a follower
+ * meanwhile, whose fetcher would change the log too.
+ */
 export function rewrite(
   { replicas }: Pick<MirrorContext, "replicas">,
   replica: Replica,
@@ -24,11 +30,12 @@ export function rewrite(
 }
 
 /**
- * Removes the records from `offset` on, and keeps all earlier ones in either tier. If the leader changes while a remote
- * segment is being read back, the log ends below `offset`, and the mirror copies the rest from the source.
+ * Removes the records from `offset` on, and keeps all earlier ones, local or in tiered storage. If the leader changes
+ * while a remote segment is being read back, the log ends below `offset`, and the rest is fetched from the source
+ * cluster again.
  *
- * Example: the copy ends at 200, but the source has lost its records from 150 on. If a remote segment has 100 to 199,
- * the local log restarts at 100, and gets the offsets 100 to 149 back from that segment.
+ * Example: this log ends at 200, but the source cluster has lost its records from 150 on. If only a remote segment has
+ * 100 to 199, the local log restarts at 100, and gets the offsets 100 to 149 back from that segment.
  */
 export async function truncateBothTiers(
   context: MirrorContext,
@@ -47,7 +54,8 @@ export async function truncateBothTiers(
     else throw new KafkaError("REPLICA_NOT_AVAILABLE", `Retention has changed ${replica.name} meanwhile.`);
   });
   while (rewind !== null && replica.logEndOffset < offset && isAllowed() && !context.client.isClosed) {
-    const bytes = await rewind.read(replica.logEndOffset).catch(() => null); // the store logs its failures
+    // A failed read is retried below. The remote store has already logged the error.
+    const bytes = await rewind.read(replica.logEndOffset).catch(() => null);
     if (bytes?.length === 0 || !isAllowed()) return;
     if (bytes === null) await context.client.sleep(STORE_RETRY_MS);
     else replica.mirrored(appendFetched(replica.log, bytes, replica.leaderEpoch, 0, replica.flushesBeforeAck));

@@ -1,13 +1,17 @@
 /**
- * Undoes the transactions that a partition has committed after a recovery point (ADR 88).
+ * In a failover from another cluster, aborts the transactions that a mirrored partition has committed after the
+ * *recovery point*, the last state that is consistent across all partitions (ADR 88).
  *
  *     offset   7   8          9      10   11         12
- *     before   a   COMMIT a   note   b    COMMIT b   note      the point ends at 9
+ *     before   a   COMMIT a   note   b    COMMIT b   note      the recovery point ends at 9
  *     after    a   COMMIT a   note   b    ABORT b    note      11 and 12 have this cluster's leader epoch
  *
- * Every in-sync replica first sets the log's tail aside. The leader then truncates at the first such marker, and
- * appends the tail again from that copy. The new epoch shows followers and a failback where the logs part. After a
- * crash, the next leader continues from its own copy.
+ * Here `a` and `b` are transactional records, and `note` is a record outside any transaction.
+ *
+ * Every in-sync replica first saves the end of its log (the *tail*) in a `-stray` directory. The leader then truncates
+ * at the first COMMIT marker after the recovery point, and appends the saved tail again, with ABORT markers. The new
+ * leader epoch shows followers, and later the other cluster, where the logs diverge. After a crash, the next leader
+ * continues from its own saved tail.
  */
 import { assert } from "../../../../base/assert.ts";
 import { messageOf } from "../../../../base/message-of.ts";
@@ -32,7 +36,7 @@ import { isReplicated } from "./seal.ts";
 import { rewrite } from "./truncation.ts";
 
 const READ_BYTES = 1 << 20;
-/** How long one request searches. The coordinator's next request continues. */
+/** How long one request may search the log for a COMMIT marker. The next request continues where it has stopped. */
 const SEARCH_MS = 50;
 const WORK = "undoing transactions";
 
@@ -40,14 +44,20 @@ const keptIdOf = ({ from, to, topicId }: UndoneTail): string => `undone_${from}_
 
 export class TransactionUndo {
   readonly #context: MirrorContext;
-  /** The steps take longer than a request may, so the coordinator polls for their results. */
+  /**
+   * The running or last step of each replica: saving the end of its log, or writing that end again. A step can outlast
+   * a request's timeout, so the broker that coordinates the failover polls for its result.
+   */
   readonly #tasks = new WeakMap<Replica, { readonly key: string; result?: boolean | Error }>();
 
   constructor(context: MirrorContext) {
     this.#context = context;
   }
 
-  /** Null while this broker cannot say. */
+  /**
+   * Searches the log for the first COMMIT marker from `request.offset` on. Null if this broker is not the leader. For
+   * the final search, also null until mirroring has stopped and the followers have the whole log.
+   */
   async findCommit(request: Extract<LeaderRequest, { request: "findCommit" }>): Promise<CommitSearch | null> {
     const { topicId, partition, stableOffset, isFinal } = request;
     const replica = this.#replicaOf(request);
@@ -76,7 +86,11 @@ export class TransactionUndo {
     return { ...range, nextOffset: offset, commit: null };
   }
 
-  /** Starts the step unless one runs, and returns whether it is complete. @throws POLICY_VIOLATION if it has failed */
+  /**
+   * Starts the requested step (saving the end of the log, or writing it again with ABORT markers) unless a step is
+   * running. Returns whether the step is complete.
+   * @throws POLICY_VIOLATION if the step has failed
+   */
   poll({ request, tail }: Extract<LeaderRequest, { request: "keepTail" | "undoTail" }>): boolean {
     const replica = this.#replicaOf(tail);
     if (replica === undefined || !this.#isStopped(replica)) return false;
@@ -101,7 +115,10 @@ export class TransactionUndo {
     return replicas.get(image().topicsById.get(topicId)?.name ?? "", partition) ?? undefined;
   }
 
-  /** Nothing more is copied, and the replica has the leader epoch of the promotion. */
+  /**
+   * Whether the topic has stopped fetching from the source cluster for a failover, and this replica has applied the
+   * partition's latest leader epoch.
+   */
   #isStopped({ topic, partition, leaderEpoch }: Replica): boolean {
     const image = this.#context.image();
     return isStopped(image, topic) && partitionOf(image, topic, partition)?.leaderEpoch === leaderEpoch;
@@ -113,7 +130,10 @@ export class TransactionUndo {
     return directory;
   }
 
-  /** A follower truncates an uploaded segment as a whole, and may become the leader before it has fetched it again. */
+  /**
+   * The lowest offset to which a replica may truncate when the log's end is written again. A follower truncates a
+   * segment in tiered storage as a whole, and may become the leader before it has fetched those records again.
+   */
   #lowestTruncation(replica: Replica, { from }: UndoneTail): number {
     return Math.max(replica.log.logStartOffset, replica.tier?.keptEndOffset(replica, from) ?? from);
   }
@@ -161,9 +181,9 @@ export class TransactionUndo {
   }
 
   /**
-   * Writes the end of the log again, with ABORT markers in place of its COMMIT markers. If the first commit after the
-   * recovery point is at offset 90, and the log ends at 100, the offsets 90 to 99 are set aside, truncated, and
-   * appended again. Resolves with false while it waits for the followers.
+   * Writes the end of the log again, with ABORT markers in place of its COMMIT markers. If the first commit to undo is
+   * at offset 90, and the log ends at 100, the offsets 90 to 99 are truncated, and appended again from a copy that was
+   * saved before. Resolves with false while it waits for the followers.
    */
   async #undo(replica: Replica, tail: UndoneTail): Promise<boolean> {
     const { log, leaderEpoch } = replica;
@@ -178,7 +198,8 @@ export class TransactionUndo {
       assert(firstKept !== null, "the records are set aside before a failover truncates them");
       await rewrite(this.#context, replica, async () => isLed() && log.truncateTo(tail.from));
     }
-    // Until a follower has truncated too, its old position would count as an acknowledgement of the new batches.
+    // The leader waits until the followers have truncated too. Until then, a follower's old fetch offset would count as
+    // an acknowledgement of the new batches.
     if (!isRewritten && !isReplicated(replica)) return false;
     assert(leaderEpoch > tail.sourceEpoch, "the promotion's leader epoch is above those of the source");
     const slices = new Slices(this.#context.ports.clock, WORK);

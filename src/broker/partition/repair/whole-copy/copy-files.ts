@@ -1,4 +1,7 @@
-/** The files of one repair: the current log, the former files, the abandoned copies and the manifest. */
+/**
+ * The files of a replica that fetches its log again: the current log, the *former files* (its renamed old log), the
+ * *abandoned copies* (new logs that it gave up half fetched), and the *manifest* (the repair's state file).
+ */
 import type { Log } from "../../../../../storage/log/log.ts";
 import type { Deletion } from "../../../../../storage/log-dir/kept-logs.ts";
 import type { LogDirectory } from "../../../../../storage/log-dir/log-dir.ts";
@@ -27,7 +30,10 @@ export class RepairFiles {
     this.home = directory;
   }
 
-  /** The log directory that has the former files. Until there are any, it is the one that has the log now. */
+  /**
+   * The log directory in which the repair works: the one that has the replica's renamed old log, or, before that
+   * rename, the one that has its current log.
+   */
   get directory(): LogDirectory {
     if (this.former === undefined) this.home = this.holders[0] ?? this.home;
     return this.home;
@@ -51,8 +57,9 @@ export class RepairFiles {
   }
 
   /**
-   * Compares the former files with the copy; each getter reads the disk. A mirror may truncate committed records on
-   * purpose, so for a mirror's topic the copy never counts as lacking records.
+   * Compares the replica's old log with `copy`, the log that it is fetching again. Each getter reads the disk. A mirror
+   * topic (one that is replicated from another cluster) may truncate committed records on purpose, so its new log never
+   * counts as lacking records.
    */
   compare(copy: Log | undefined, isMirror: boolean): FormerFacts | null {
     const { former } = this;
@@ -76,7 +83,7 @@ export class RepairFiles {
     };
   }
 
-  /** The log end offset and last epoch of the former files. Null if there are none, or if their end is corrupt. */
+  /** The log end offset and last leader epoch of the replica's old log. Null if it has none, or its end is corrupt. */
   formerEnd(): LogEnd | null {
     const end = this.former === undefined ? null : this.home.replaced.endOf(this.former);
     return end === null ? null : logEndOf(end);
@@ -94,9 +101,9 @@ export class RepairFiles {
   }
 
   /**
-   * Renames the current log, which becomes the former files, and creates an empty log. If orders-0 has the offsets 0 to
-   * 99, they are now in `orders-0.replaced_…-stray`, and orders-0 begins at 0 again. If there are former files already,
-   * the current log is an unfinished copy, and is deleted.
+   * Renames the faulty log, and creates an empty one to fetch into. If orders-0 has the offsets 0 to 99, they are now
+   * in `orders-0.replaced_…-stray`, and orders-0 begins at 0 again. If an earlier attempt has renamed the old log
+   * already, the current log is only partly fetched, and is deleted.
    */
   async replace(): Promise<void> {
     const { topic, topicId, partition } = this.subject;
@@ -108,9 +115,9 @@ export class RepairFiles {
   }
 
   /**
-   * Makes the former files the current log again, with their corrupt batches in place if they do not load otherwise.
-   * The unfinished copy is kept as an abandoned copy. If it has the offsets 0 to 59, and batch 40 of the former files
-   * is corrupt, it may have the only valid copy of that batch. It may also have newer records than the former files.
+   * Puts the replica's old log back in use, with its corrupt batches in place if it does not load otherwise. The partly
+   * fetched new log is renamed and kept. If that has the offsets 0 to 59, and batch 40 of the old log is corrupt, it
+   * may have the only valid copy of that batch. It may also have newer records than the old log.
    */
   async restore(manifest: RepairManifest): Promise<void> {
     const { topic, partition } = this.subject;
@@ -132,15 +139,16 @@ export class RepairFiles {
   }
 
   /**
-   * Deletes the abandoned copies, and then the former files. In the other order, a crash in between would leave an
-   * abandoned copy without former files, which tells the next startup that the current log is faulty.
+   * Deletes the partly fetched logs that this repair has given up, and then the replica's renamed old log. The order
+   * matters after a crash: if startup finds only a log that was given up, it concludes that the faulty old log is in
+   * use again.
    */
   async deleteKept(deletion: Deletion & { readonly repair: RepairManifest }): Promise<void> {
     for (const { replaced } of this.online) await replaced.deleteAbandonedCopies(deletion);
     if (this.former !== undefined) await this.home.replaced.delete(this.former, deletion);
   }
 
-  /** Keeps the former files until an operator deletes them. Returns their path, or null if there are none. */
+  /** Hands the replica's old log over to the operator, who must delete it. Returns its path; null if there is none. */
   async setAside(): Promise<string | null> {
     return this.former === undefined ? null : await this.home.replaced.setAside(this.former, this.subject.topic);
   }

@@ -1,12 +1,13 @@
 /**
- * Decides the steps of a replica's whole copy, as a pure function of its state and an event (ADR 78):
+ * Decides the steps by which a replica replaces its faulty log by a new copy from the leader (ADR 78). It is a pure
+ * function of the repair's state and an event.
  *
- * 1. When its disk's queue admits it, the replica stops fetching, and reports its log directory as lost (KIP-858). The
+ * 1. When it is the replica's turn on its disk, it stops fetching, and reports its log directory as lost (KIP-858). The
  *    controller then takes its leadership, removes it from the ISR and does not elect it.
- * 2. Its files are kept aside, and it fetches into an empty log like any new replica.
- * 3. When the copy is whole, it deletes those files and reports its real directory.
+ * 2. It renames its old log (the *former files*), and fetches into an empty log (the *copy*) like any new replica.
+ * 3. When the copy has caught up, it deletes the former files, and reports its real log directory.
  *
- * If the partition loses its leader meanwhile, the replica takes its former files back, and starts over later.
+ * If the partition loses its leader meanwhile, the replica puts its former files back in use, and starts over later.
  *
  * Example: broker 2 has the offsets 0 to 99 of orders-0, and one segment is missing. It leaves the ISR, renames its
  * directory, and fetches from offset 0. The leader has 120 records by then. When the copy has those 120 and is fsynced,
@@ -34,19 +35,20 @@ import {
   needsFormerLog,
 } from "./rules.ts";
 
-/** What a repair begins with, also after a restart. */
+/** What the broker finds on disk and in the metadata when it begins a replica's repair, or resumes it at startup. */
 export interface RepairStart {
   readonly manifest: RepairManifest;
   readonly isLoaded: boolean;
   readonly isMarked: boolean;
   readonly hasFormer: boolean;
-  /** The replica has abandoned a copy and taken its former files back, so its current log is the faulty one. */
+  /** The replica began to fetch a new log, but gave that up and put its old, faulty log back in use. */
   readonly hasAbandonedCopy: boolean;
 }
 
 /**
- * The state follows from the directories on disk. If there are neither former files nor an abandoned copy, the repair
- * counts as whole and ends. If the log is still faulty, the broker finds that again, and requests a new repair.
+ * Derives the repair's phase from the directories on disk. A renamed old log means that the replica is fetching a new
+ * one. A new log that was given up means that the faulty one is in use again. With neither, the repair ends: if the log
+ * is still faulty, the broker finds that again, and requests a new repair.
  */
 export function initialState({ manifest, isLoaded, isMarked, hasFormer, hasAbandonedCopy }: RepairStart): RepairState {
   const withOwnLog = hasAbandonedCopy ? "waiting" : "whole";
@@ -86,8 +88,8 @@ function transition(state: RepairState, event: RepairEvent): RepairStep {
     }
     case "requested": {
       const { manifest, isAdmitted } = state;
-      // The cause describes the former files. If they are corrupt, a copy that then misses a tombstone must not change
-      // the cause to compaction.
+      // The stored cause says what is wrong with the old log. If that log is corrupt, and the new log then misses a
+      // tombstone that the leader has compacted away, the cause must remain "corruption".
       const keepsCause = event.cause === "compaction" && (isAdmitted || hasBadLog(state));
       const caused = keepsCause ? state : { ...state, manifest: { ...manifest, cause: event.cause } };
       return to(hasBadLog(state) ? caused : { ...caused, phase: "waiting", copiesAfterMs: event.copiesAfterMs });
@@ -105,8 +107,8 @@ function transition(state: RepairState, event: RepairEvent): RepairStep {
     case "batchSupplied":
       return to(withFlag(state, "suppliedBatch", true));
     case "released":
-      // The finished copy may have turned out to be corrupt meanwhile. It is now the replica's own log, so the repair
-      // goes on, and replaces it by a further copy.
+      // The old log is gone, but the newly fetched log has turned out to be corrupt meanwhile. So the repair goes on,
+      // and fetches the log once more.
       if (hasBadLog(state)) return to({ ...state, isAdmitted: false });
       return to({ ...state, phase: "ended", isLost: false }, "end", "report");
   }
@@ -125,15 +127,15 @@ function withFlag(
 function noteElections(state: RepairState, { partition, nodeId, log }: RepairFacts, isBusy: boolean): RepairState {
   if (partition === undefined) return state;
   const isUnclean = partition.leaderRecoveryState === RECOVERING || partition.overruled?.includes(nodeId) === true;
-  // While an effect reopens the log, `log` is null too, but that does not mean that it has failed to load.
+  // `log` is also null while this repair closes and reopens the log (`isBusy`). That is no failure to load.
   const isMissed = log === null && !isBusy && leavesOneCandidate(partition, nodeId);
   return withFlag(withFlag(state, "keepsFiles", isUnclean), "missedElection", isMissed);
 }
 
 function observed(state: RepairState, facts: RepairFacts): RepairStep {
   const next = decide(state, facts);
-  // Storing the manifest can wait on a full disk. The report comes before it, so that the replica can return to its
-  // partition even then.
+  // Writing the repair's state file can block on a full disk. So the replica reports to the controller first, and can
+  // become electable again even then.
   const isUrgent = (effect: RepairEffect): boolean => effect === "pause" || effect === "report";
   if (!next.state.mustStore && !next.effects.includes("replace") && !next.effects.includes("restore")) return next;
   return to(next.state, ...next.effects.filter(isUrgent), "store", ...next.effects.filter((each) => !isUrgent(each)));
@@ -150,8 +152,8 @@ function decide(state: RepairState, facts: RepairFacts): RepairStep {
   }
   if (mustRestore(state, facts)) return to(state, "restore");
   if (log !== null && (state.phase === "whole" || hasEveryRecord(state, facts, partition))) return finish(state, facts);
-  // The log had only missed a tombstone, and is in the ISR again before its copy began. It has either been elected, so
-  // that the other replicas follow it, or caught up with another leader. No copy is needed.
+  // The repair was requested only because the replica may have missed a tombstone, and the replica is in the ISR again
+  // before the repair has begun. It has either become the leader, or caught up with another one, so it keeps its log.
   if (former === null && state.manifest.cause === "compaction" && !state.isLost && partition.isr.includes(nodeId)) {
     return finish({ ...state, phase: "whole", isAdmitted: false }, facts);
   }
@@ -174,8 +176,9 @@ function decide(state: RepairState, facts: RepairFacts): RepairStep {
     return to({ ...state, warnedInEpoch: partition.leaderEpoch }, "warnCannotLead");
   }
   if (hasBadLog(state)) return leave(state, facts, partition);
-  // An unfinished copy may lack its lost mark: it withdrew the mark while the partition had no leader, or Apache Kafka
-  // has run on this directory and removed it. Once there is a leader, the replica reports itself as lost again.
+  // A partly fetched log must not be elected, so the metadata should have its directory as lost. That entry may be
+  // gone: the replica withdrew it while the partition had no leader, or Apache Kafka has run on this directory. Once
+  // there is a leader, the replica reports its directory as lost again.
   const isElectable = former !== null && !state.isLost && !isMarkedLost(partition, nodeId);
   if (isElectable && facts.canMarkLost && partition.leader !== NO_LEADER)
     return to({ ...state, isLost: true }, "report");
@@ -184,8 +187,9 @@ function decide(state: RepairState, facts: RepairFacts): RepairStep {
 }
 
 /**
- * Whether the replica must load other files, because the partition has no leader and may need them. If the copy has 30
- * records, and the former files have 100, the former files become the log again.
+ * Whether the replica must put its old log back in use, because the partition has no leader and may need those records.
+ * That is so if the replica has fetched only 30 records again, and its old log has 100. It is also so if the old log
+ * has failed to load, and no other replica can lead: that log is then loaded with its corrupt batches.
  */
 export function mustRestore(state: RepairState, facts: RepairFacts): boolean {
   const { partition, nodeId, former } = facts;
@@ -195,8 +199,8 @@ export function mustRestore(state: RepairState, facts: RepairFacts): boolean {
 }
 
 /**
- * Whether a copy that has not caught up with a leader can replace the former files anyway. For example, the leader has
- * died, the former files end at offset 100, and the copy has reached 100 too.
+ * Whether the newly fetched log can replace the replica's old log, although it has not caught up with a leader. For
+ * example, the leader has died, the old log ends at offset 100, and the new one has reached 100 too.
  */
 function hasEveryRecord(
   state: RepairState,
@@ -205,18 +209,19 @@ function hasEveryRecord(
 ): boolean {
   if (former === null || log === null) return false;
   const isCandidate = candidatesOf(partition).includes(nodeId);
-  // A copy becomes a candidate by joining the ISR, or by an unclean election.
+  // The controller can elect the new log, so that log has joined the ISR or won an unclean election. It is final.
   if (isCandidate && !state.isLost && !isMarkedLost(partition, nodeId)) return true;
   if (partition.leader !== NO_LEADER || state.phase !== "copying") return false;
-  // The leader's compaction may have removed a key's record at offset 50, because a newer one is at 110. A copy up to
-  // 100 then lacks that key. A candidate's files have all committed records, so no newer one lies beyond them.
+  // In a compacted topic, reaching the old log's end offset is not enough. The leader may have removed a key's record
+  // at offset 50 for a newer one at 110, so a new log up to 100 lacks that key. That cannot happen if this replica is
+  // still eligible for election, because its old log then has all committed records.
   return (isCandidate || !log.isCompacted) && former.isReached;
 }
 
 /**
- * Whether a copy that lacks disk space may delete the former segments whose offsets it has already fetched. The former
- * files can then never lead again, so two other replicas must have every committed record. On broker 3, an ISR of 1 and
- * 2 allows it, and an ISR of only broker 1 does not.
+ * Whether a replica that lacks disk space for its new log may delete the old log's segments whose offsets it has
+ * fetched again. The old log can then never lead, so two other replicas must have every committed record. On broker 3,
+ * an ISR of 1 and 2 allows it, and an ISR of only broker 1 does not.
  */
 export function mayDeletePassed(
   { manifest }: RepairState,
@@ -228,8 +233,8 @@ export function mayDeletePassed(
 }
 
 /**
- * Ends a copy. The former files are deleted, unless they may have committed records that the copy lacks. If they had
- * committed 100 records, and an unclean election has left the leader with 80, they are kept for the operator.
+ * Ends the repair. The replica's old log is deleted, unless it may have committed records that the new log lacks. If it
+ * has 100 committed records, and an unclean election has left the leader with 80, it is kept for the operator.
  */
 function finish(state: RepairState, { former }: RepairFacts): RepairStep {
   const lacksRecords = former !== null && (former.isAhead || (state.manifest.missedElection && !former.isContained));
@@ -246,9 +251,9 @@ function leave(state: RepairState, facts: RepairFacts, partition: PartitionRegis
     nowMs < state.copiesAfterMs ? "the end of a backoff, because it was corrupt repeatedly" : queueWaitsFor;
   const next = { ...state, isAdmitted: state.isAdmitted || obstacle === null, waitsFor: obstacle ?? "the controller" };
   if (state.phase === "waiting") {
-    // While its copy cannot start, a corrupt replica stays in service, because most of its records are valid. A corrupt
-    // leader leaves at once if the ISR keeps `min.insync.replicas` without it, because consumers cannot read past the
-    // corrupt batch.
+    // While its repair cannot start, a corrupt replica stays in service, because most of its records are valid. A
+    // corrupt leader leaves the ISR at once if the ISR keeps `min.insync.replicas` without it, because consumers cannot
+    // read past the corrupt batch.
     const hasMinIsrWithout = partition.isr.length > (facts.log?.minInsync ?? 0);
     const isUrgent = partition.leader === nodeId && state.manifest.cause === "corruption" && hasMinIsrWithout;
     if (obstacle !== null && !state.isLost && !isUrgent) return to(next);
@@ -266,7 +271,8 @@ function reasonToStay(state: RepairState, facts: RepairFacts, partition: Partiti
   if (!facts.canMarkLost && !hasLeft(partition, nodeId, false)) return "metadata.version 3.7-IV2 or later";
   if (state.isLost) return null;
   if (!mayLeave(partition, nodeId, log.minInsync)) return "another replica to join the ISR";
-  // The metadata may still show a lost mark that this broker has withdrawn. The controller could remove it at any
-  // moment, so the replica waits until it is gone, and only then reports a new one.
+  // This broker has told the controller that the replica's directory is no longer lost, but the metadata may still say
+  // that it is. The controller could apply that change at any moment, so the replica waits for it before it reports the
+  // directory as lost again.
   return isMarkedLost(partition, nodeId) || facts.nowMs < state.leavesAfterMs ? "the controller" : null;
 }

@@ -1,11 +1,14 @@
 /**
- * Decides which whole copies of one log directory may start (ADR 78). Each round of steps builds a new queue from the
- * copies that are running, so the space that is reserved for a copy is free again as soon as its repair has ended.
+ * Decides which replicas of one log directory may start to fetch their logs again (ADR 78). The broker builds a new
+ * queue from the running repairs each time that it checks them, so a repair that has ended holds no reserved space.
  */
 import { RESERVED_TOPICS } from "../../../metadata/topic-names.ts";
 
 export const COPIES_MAX = 4;
-/** A copy that has not grown for this long keeps its reserved space, but no longer counts towards `COPIES_MAX`. */
+/**
+ * A repair whose new log has not grown for this long no longer counts towards `COPIES_MAX`, the limit of concurrent
+ * repairs on a disk. It keeps its reserved disk space.
+ */
 export const STALLED_MS = 30_000;
 const HEADROOM_BYTES_MAX = 1 << 30;
 const PARTS_OF_DISK = 50;
@@ -17,9 +20,12 @@ export interface CopySpace {
 }
 
 export interface CopyDemand {
-  /** What the copy has yet to write, if it gets as large as the log that it replaces. */
+  /** The bytes that the replica has yet to fetch, if its new log gets as large as the old one. */
   readonly remainingBytes: number;
-  /** The space that the copy needs if it may delete the former segments that it has passed; else `remainingBytes`. */
+  /**
+   * The least free space with which the repair can run. That is the size of the old log's largest segment if old
+   * segments may be deleted as soon as their offsets are fetched again, and `remainingBytes` otherwise.
+   */
   readonly leastBytes: number;
   readonly isStalled: boolean;
 }
@@ -27,12 +33,12 @@ export interface CopyDemand {
 const headroomOf = ({ totalBytes }: CopySpace): number => Math.min(HEADROOM_BYTES_MAX, totalBytes / PARTS_OF_DISK);
 
 /**
- * The free space that copies may use. They leave 2 % of the disk, at most 1 GiB, to the producers. Each append of a
- * copy checks this again, because the leader's log may be larger than the one that it replaces.
+ * The free space that replicas may use to fetch their logs again. They leave 2 % of the disk, at most 1 GiB, to the
+ * producers. Each append checks this again, because the leader's log may be larger than the one that it replaces.
  */
 export const bytesForCopies = (space: CopySpace): number => space.spareBytes - headroomOf(space);
 
-/** Sorts the internal topics first, because the whole cluster's groups, transactions and schemas depend on them. */
+/** Orders the repairs of internal topics first, because groups, transactions and schemas depend on those topics. */
 export const internalFirst = (a: { readonly topic: string }, b: { readonly topic: string }): number =>
   Number(RESERVED_TOPICS.includes(b.topic)) - Number(RESERVED_TOPICS.includes(a.topic));
 
@@ -52,8 +58,9 @@ export class CopyQueue {
   }
 
   /**
-   * Why the copy cannot start, or null if it can. A copy that fits only by deleting its former segments as it goes
-   * waits until no other copy runs. For example, with 3 GB free, a log of ten segments of 1 GB is copied alone.
+   * Why a replica cannot start to fetch its log again, or null if it can. If the new log fits only by deleting the old
+   * segments along the way, it waits until no other repair runs on the disk. For example, with 3 GB free, a log of ten
+   * segments of 1 GB is fetched alone.
    */
   waitsFor(demand: () => CopyDemand): string | null {
     const others = "other copies on its disk";

@@ -1,4 +1,7 @@
-/** Runs the whole copy of one replica: it gathers the facts for copy-machine.ts, and performs the effects. */
+/**
+ * Runs the repair in which one replica fetches its entire log again. It gives the current metadata and disk state to
+ * the state machine in copy-machine.ts, and performs the actions that the machine chooses.
+ */
 import { assert } from "../../../../../base/assert.ts";
 import { messageOf } from "../../../../../base/message-of.ts";
 import { type Clock, DiskError, type Logger, type Random } from "../../../../../base/ports.ts";
@@ -20,7 +23,7 @@ import { hasLeft, isMarkedLost, needsFormerLog } from "./rules.ts";
 
 const RETURNED_WAIT_MS = 4_000;
 
-/** The replica manager. */
+/** What a replica's repair needs from the broker's replica manager. */
 export interface RepairHost {
   readonly nodeId: number;
   readonly clock: Clock;
@@ -28,14 +31,17 @@ export interface RepairHost {
   readonly logger: Logger;
   readonly directories: readonly LogDirectory[];
   image(): MetadataImage;
-  /** Undefined if the log has failed to load. */
+  /** The partition's replica on this broker. Undefined if its log has failed to load. */
   replicaOf(topicId: string, partition: number): Replica | undefined;
   pause(replica: Replica): Promise<void>;
   resume(replica: Replica): void;
   isLeaderServing(replica: Replica): Promise<boolean>;
-  /** Tells the controller the replica's directory, or that it is lost. */
+  /** Tells the controller which log directory has the replica, or that its directory is lost (KIP-858). */
   reportDirectory(topicId: string, partition: number): void;
-  /** Between two metadata updates, and if `isWanted` then: stops the replica, runs `change`, and starts a new one. */
+  /**
+   * Stops the replica, runs `change` on its files, and starts a new replica on the result. No metadata update is
+   * applied meanwhile. It does nothing if `isWanted` returns false just before the replica would be stopped.
+   */
   reopen(partition: RepairedPartition, isWanted: () => boolean, change: () => Promise<void>): Promise<void>;
 }
 
@@ -44,7 +50,7 @@ export interface RepairOptions {
   readonly subject: RepairedPartition;
   readonly directory: LogDirectory;
   readonly manifest: FoundManifest["manifest"];
-  /** Called when the repair has entered another phase, so that it or a waiting repair takes its next step at once. */
+  /** Called when the repair has entered another phase, so that the broker checks all repairs now, not on its timer. */
   advanced(): void;
   ended(isRepaired: boolean): void;
 }
@@ -54,14 +60,14 @@ export class CopyRepair implements RepairedPartition {
   readonly topicId: string;
   readonly partition: number;
   readonly files: RepairFiles;
-  /** The effects that are running. It never rejects for a fault of the disk. */
+  /** The repair's disk work that is running, or null. A disk error is handled inside, and does not reject it. */
   working: Promise<void> | null = null;
   private readonly host: RepairHost;
   private readonly options: RepairOptions;
   private current: RepairState;
   private paused: Replica | null = null;
   private isRestoring = false;
-  /** When the copy was admitted or last grew, and whether its last append found no room. */
+  /** When the new log last grew (at first, when the repair got its turn), and whether its last append lacked space. */
   private growth: { readonly atMs: number; readonly lacksRoom: boolean };
 
   constructor(options: RepairOptions) {
@@ -85,8 +91,9 @@ export class CopyRepair implements RepairedPartition {
   }
 
   /**
-   * For a repair whose manifest is missing or corrupt. Release 0.8 stored none. If its former files had failed to load,
-   * an election may have taken place without them, so the new manifest says that they have missed one.
+   * Creates the repair's state if its state file is corrupt or missing, as after release 0.8, which wrote none. If the
+   * replica's old log had failed to load, a leader may have been elected without comparing that log. So
+   * `missedElection` is set, which keeps the old log unless the new one is known to have its last record.
    */
   private newManifest(): RepairManifest {
     return {
@@ -110,7 +117,7 @@ export class CopyRepair implements RepairedPartition {
     return { ...subject, state: "copying" };
   }
 
-  /** Whether the replica is about to load its former files. An election must wait for that, and then compare them. */
+  /** Whether the replica is about to put its old log back in use. An election must wait, and then compare that log. */
   get isChangingLog(): boolean {
     return this.isRestoring || this.mustRestore;
   }
@@ -120,16 +127,17 @@ export class CopyRepair implements RepairedPartition {
   }
 
   /**
-   * The log end that a replica with a lost mark reports for an election. If it is a candidate, that is the later end of
-   * its copy and its former files: 100, if the copy ends at 30 and the former files at 100. The high watermark would be
-   * too low, because a follower learns it only after the leader has acknowledged the records. Null if the end is
-   * unknown.
+   * The log end that a replica reports for an election while it fetches its log again. If it is still eligible for
+   * election, that is the later end of its two logs: 100, if the new log ends at 30 and the old one at 100. The high
+   * watermark would be too low, because a follower learns it only after the leader has acknowledged the records.
+   * Returns "offline" if the election should ignore this replica, and null if the end is unknown.
    */
   logEndOfCopy(): LogEnd | "offline" | null {
     const { registration, files, replica } = this;
     if (registration === undefined || files.former === undefined || files.directory.offline !== null) return "offline";
     const copy = replica === undefined ? null : logEndOf(replica.log);
-    // The lost mark is about to be withdrawn, and the controller may use this report afterwards.
+    // The new log is complete, so the replica is about to become electable with it. The controller may still use this
+    // report then, so it must describe the new log.
     if (this.state.phase === "whole") return copy;
     if (!needsFormerLog(registration, this.host.nodeId)) return "offline";
     const former = this.guard(() => files.formerEnd());
@@ -150,14 +158,14 @@ export class CopyRepair implements RepairedPartition {
     };
   }
 
-  /** Whether the copy may append that many bytes. */
+  /** Whether the disk has room to append that many bytes to the log that is being fetched again. */
   mayGrow(bytes: number): boolean {
     const lacksRoom = bytes > (this.guard(() => bytesForCopies(this.files.directory.reserve.measured())) ?? 0);
     this.growth = { atMs: lacksRoom ? this.growth.atMs : this.host.clock.ticksMs(), lacksRoom };
     return !lacksRoom;
   }
 
-  /** Gives the machine the present metadata and disk facts, and starts the effects that it chooses. */
+  /** Gives the repair's state machine the current metadata and disk state, and starts the actions that it chooses. */
   observe(queue: CopyQueue): void {
     const wasAdmitted = this.state.isAdmitted;
     if (this.files.directory.offline !== null) this.resume();
@@ -171,8 +179,8 @@ export class CopyRepair implements RepairedPartition {
     const { phase } = this.state;
     const { state, effects } = step(this.state, event);
     this.current = state;
-    // The machine has decided for the log as it ends now, so the effects get that end offset. The fetcher may append
-    // more before they run.
+    // The state machine has decided on the basis of the current log end offset, so its actions get that offset. The
+    // fetcher may append more records before they run.
     const work = this.perform(effects, this.replica?.logEndOffset ?? 0);
     if (work === undefined) {
       if (state.phase !== phase) this.options.advanced();
@@ -219,14 +227,14 @@ export class CopyRepair implements RepairedPartition {
     };
   }
 
-  /** Runs the effects in order. It is synchronous up to the first effect that waits for the disk. */
+  /** Performs the state machine's actions in order. It is synchronous up to the first one that waits for the disk. */
   private perform([effect, ...rest]: readonly RepairEffect[], endOffset: number): Promise<void> | undefined {
     if (effect === undefined) return undefined;
     const { manifest } = this.state;
     const work = this.performOne(effect, endOffset);
     if (work === undefined) return this.perform(rest, endOffset);
-    // If an election has changed the manifest during the wait, the remaining effects are dropped. The next observation
-    // chooses new ones.
+    // An election during the disk work may have changed the repair's state, for example so that the old log must be
+    // kept. The remaining actions are then skipped, and the state machine chooses again at its next run.
     return work.then(() => (this.state.manifest === manifest ? this.perform(rest, endOffset) : undefined));
   }
 
@@ -280,8 +288,8 @@ export class CopyRepair implements RepairedPartition {
       if (partition === undefined || this.state.phase !== "leaving" || this.state.mustStore) return false;
       return partition.leaderEpoch === leaderEpoch && hasLeft(partition, host.nodeId, canMarkLost);
     };
-    // The metadata may name a leader that has just died and is not fenced yet. This replica may then have to return, so
-    // it gives up its log only after that leader has responded.
+    // The metadata may name a leader that has just died and is not fenced yet. This replica might then be needed as the
+    // leader, so it gives up its log only after that leader has responded to a request.
     if (replica !== undefined && !(await host.isLeaderServing(replica))) return;
     await host.reopen(this, isWanted, async () => {
       await files.replace();
@@ -316,8 +324,8 @@ export class CopyRepair implements RepairedPartition {
   }
 
   /**
-   * Frees space for the copy. If the former segments begin at 0, 100 and 200, and the copy is committed and fsynced up
-   * to 150, the first of them is deleted.
+   * Frees disk space by deleting the old log's segments whose offsets the replica has fetched again. If they begin at
+   * 0, 100 and 200, and the new log is committed and fsynced up to 150, the first of them is deleted.
    */
   private async deletePassed(): Promise<void> {
     const { directory, former } = this.files;
@@ -327,13 +335,17 @@ export class CopyRepair implements RepairedPartition {
     await directory.kept.delete(former.name, { why: "passed", repair: this.state.manifest, log, endOffset });
   }
 
-  /** Deletes the former files. If the machine found the copy whole at offset 120, it must be fsynced up to 120. */
+  /**
+   * Deletes the replica's old log. `endOffset` is where the new log ended when it was found complete. If that is 120,
+   * nothing is deleted until the new log is fsynced up to 120.
+   */
   private async deleteKept(endOffset: number): Promise<void> {
     const { manifest: repair } = this.state;
     const log = this.replica?.log;
     if (this.registration === undefined && !repair.missedElection)
       await this.files.deleteKept({ why: "unassigned", repair });
-    // The copy may have been truncated or moved since the decision. The next observation then compares the logs again.
+    // The new log may have been truncated or moved since the decision to delete the old one. Nothing is deleted then,
+    // and the state machine compares the two logs again at its next run.
     else if (log === undefined || log.flushedOffset < endOffset) return;
     else await this.files.deleteKept({ why: "copied", repair, log, endOffset });
     this.handle({ type: "released" });
@@ -372,7 +384,10 @@ export class CopyRepair implements RepairedPartition {
     }
   }
 
-  /** Takes the log directory offline after a disk error, unless the disk is only full. The next observation retries. */
+  /**
+   * Handles the failure of a repair step. A disk error takes the log directory offline, unless the disk is only full.
+   * After any other failure, the step is retried when the broker next checks its repairs, within half a second.
+   */
   private failed(error: unknown): void {
     if (!(error instanceof DiskError || error instanceof KafkaError)) throw error;
     if (error instanceof DiskError && !isDiskFull(error)) this.files.directory.fail(error);

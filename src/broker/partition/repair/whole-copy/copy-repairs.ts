@@ -1,4 +1,4 @@
-/** The replicas of this broker that are being copied again, or wait for it. copy-machine.ts has the steps. */
+/** All repairs on this broker in which a replica fetches its entire log again. copy-machine.ts has their steps. */
 
 import { type Cancel, DiskError } from "../../../../../base/ports.ts";
 import type { RepairCause, ReplicaRepair } from "../../../../../protocol/own/messages/describe-event-loop.ts";
@@ -43,7 +43,10 @@ export class CopyRepairs {
     return Array.from(this.running.values(), ({ status }) => status);
   }
 
-  /** Call once the metadata is up to date. Continues interrupted copies, and repairs the logs that failed to load. */
+  /**
+   * Call once at startup, when the metadata is up to date. It resumes the repairs that a shutdown has interrupted, and
+   * begins one for each log that has failed to load.
+   */
   start(): void {
     const { topicsById, topicsByName } = this.host.image();
     const directories = this.host.directories.filter(({ offline }) => offline === null);
@@ -59,7 +62,8 @@ export class CopyRepairs {
         const { id: topicId = "", partitions } = topicsByName.get(topic) ?? {};
         const isOwn = partitions?.get(partition)?.replicas.includes(this.host.nodeId) === true;
         if (isOwn && this.host.replicaOf(topicId, partition) === undefined) {
-          // A corrupt journal is one fault of the disk, however many logs it affects.
+          // The journal is a write-ahead file that the logs of a disk share. If it is corrupt, that counts as one fault
+          // in the disk's history, however many logs it affects.
           const isOfJournal = reason instanceof MissingJournalEntries;
           const isCounted = isOfJournal && isJournalCounted;
           this.replaceLog(this.repairOf({ topic, topicId, partition }, directory), "corruption", isCounted);
@@ -77,13 +81,18 @@ export class CopyRepairs {
     await Promise.all(Array.from(this.running.values(), ({ working }) => working));
   }
 
-  /** Requests a copy of the replica. It changes no file yet, so a read that has found corruption may call it. */
+  /**
+   * Requests that the replica fetch its log again. No file changes yet, so a read that finds corruption may call it.
+   */
   request(replica: Replica, cause: keyof typeof reasons): void {
     const directory = this.host.directories.find(({ logs }) => logs.get(replica.name) === replica.log);
     if (directory !== undefined) this.replaceLog(this.repairOf(replica, directory), cause);
   }
 
-  /** Call when the replica's corruption is gone. That cancels its copy, unless it has begun or has another cause. */
+  /**
+   * Call when the replica's corruption has been repaired in place. That cancels the request to fetch its log again,
+   * unless the old log has been renamed already, or the request had another cause than corruption.
+   */
   withdraw({ topicId, partition }: Replica): void {
     const repair = this.find(topicId, partition);
     if (repair?.state.manifest.cause !== "corruption" || !hasBadLog(repair.state)) return;
@@ -91,7 +100,7 @@ export class CopyRepairs {
     if (hasOwnLog) repair.handle({ type: "withdrawn" });
   }
 
-  /** Whether the controller must not elect this replica. */
+  /** Whether this broker reports the replica's log directory as lost, so that the controller does not elect it. */
   isLost(topicId: string, partition: number): boolean {
     if (this.stage !== "starting") return this.find(topicId, partition)?.state.isLost === true;
     if (!this.host.directories.some(({ replaced }) => replaced.of(topicId, partition) !== undefined)) return false;
@@ -100,20 +109,23 @@ export class CopyRepairs {
   }
 
   /**
-   * Whether the replica is marked as lost and has former files. One that is marked but still has its own log is no
-   * unfinished copy: it reports that log for an election, which then waits until the mark is withdrawn.
+   * Whether the replica is fetching its log again, and has reported its log directory as lost. It is false for a
+   * replica that has reported that but not renamed its old log yet. Such a replica reports its log end for an election
+   * as usual, and the election waits until the replica is electable again.
    */
   isUnfinishedCopy(topicId: string, partition: number): boolean {
     const hasFormerLog = this.host.directories.some(({ replaced }) => replaced.of(topicId, partition) !== undefined);
     return hasFormerLog && this.isLost(topicId, partition);
   }
 
-  /** What an unfinished copy reports for an election. */
+  /** The log end that a replica reports for an election while it fetches its log again. Null if it is unknown. */
   logEndOfCopy(topicId: string, partition: number): LogEnd | "offline" | null {
     return this.find(topicId, partition)?.logEndOfCopy() ?? null;
   }
 
-  /** Whether an election must wait for this replica, which may be about to load other files. */
+  /**
+   * Whether an election must wait, because this replica may be about to swap its partly fetched log for its old one.
+   */
   isChangingLog(topicId: string, partition: number): boolean {
     if (this.stage === "starting") return this.isLost(topicId, partition);
     return this.find(topicId, partition)?.isChangingLog === true;
@@ -123,24 +135,24 @@ export class CopyRepairs {
     return this.find(topicId, partition)?.state.phase === "copying";
   }
 
-  /** False for a copy whose disk has no room for these bytes. */
+  /** False if the replica is fetching its log again, and its disk has no room for these bytes. Otherwise true. */
   mayAppend({ topicId, partition }: Replica, bytes: number): boolean {
     const repair = this.find(topicId, partition);
     return repair?.state.phase !== "copying" || repair.mayGrow(bytes);
   }
 
-  /** The copy has reached its leader's log end offset. */
+  /** The fetcher calls this when a replica that is fetching its log again has reached the leader's log end offset. */
   copied({ topicId, partition }: Replica): void {
     this.find(topicId, partition)?.handle({ type: "caughtUp" });
   }
 
   /**
-   * The batch of the former files that continues the copy, for when the leader cannot read that batch. Null if they
-   * have no valid one. Also null if compaction has removed a tombstone or a marker from them at or after the copy's
-   * end.
+   * For a replica that is fetching its log again, when the leader cannot read the next batch: returns that batch from
+   * the replica's old log. Null if it is not valid there. Also null if compaction has removed a tombstone or
+   * transaction marker from the old log at or after that offset.
    *
-   * Example: the copy ends at 40, and has a key's value at offset 10. If the former files have dropped that key's
-   * tombstone at 45, continuing from them would bring the deleted key back.
+   * Example: the new log ends at 40, and has a key's value at offset 10. If the old log has dropped that key's
+   * tombstone at 45, continuing from the old log would bring the deleted key back.
    */
   formerBatch(replica: Replica): Uint8Array | null {
     const { logEndOffset } = replica.log;
@@ -150,7 +162,10 @@ export class CopyRepairs {
     return found.lastExpiredOffset < logEndOffset ? found.bytes : null;
   }
 
-  /** The valid batch at or after the offset in the former files; null if there is none. */
+  /**
+   * Reads the batch at the offset from the old log that the replica keeps during its repair. In a compacted topic it
+   * may be a later batch. Null if there is no valid one.
+   */
   readFormer(
     { topicId, partition, log, rules }: Replica,
     offset: number,
@@ -171,7 +186,7 @@ export class CopyRepairs {
     }
   }
 
-  /** Call after each metadata update. */
+  /** Lets each repair take its next step. Call it after each metadata update; a timer also calls it. */
   step(): void {
     if (this.stage !== "started" || this.running.size === 0) return;
     this.stepAfter(STEP_MS);

@@ -1,13 +1,17 @@
-/** The states, events and effects of a replica's whole copy. copy-machine.ts has the transitions. */
+/**
+ * The states, events and effects of a *whole copy*: the repair in which a replica fetches its entire log again from the
+ * leader. copy-machine.ts has the transitions.
+ */
 import type { RepairManifest } from "../../../../../storage/log-dir/repair-manifests.ts";
 import type { PartitionRegistration } from "../../../metadata/image.ts";
 
 /**
- * - `waiting`: the current log must be replaced, but is still in service. It may be an unfinished copy that has
- *   turned out to be corrupt too.
- * - `leaving`: the replica has stopped fetching, and has reported its directory as lost.
- * - `copying`: its former files are kept aside, and it fetches into a new log.
- * - `whole`: the current log lacks no record, so the former files can be deleted.
+ * How far a replica has come in replacing its faulty log by a new copy from the leader.
+ *
+ * - `waiting`: the faulty log is still in service. It may be an unfinished copy that has turned out to be corrupt too.
+ * - `leaving`: the replica has stopped fetching, and has reported its log directory as lost, to leave the ISR.
+ * - `copying`: it has renamed its old log, and fetches into a new one.
+ * - `whole`: the current log lacks no record, so the old one can be deleted.
  */
 export type RepairPhase = "waiting" | "leaving" | "copying" | "whole" | "ended";
 
@@ -22,11 +26,11 @@ export const NEXT_PHASES: Readonly<Record<RepairPhase, readonly RepairPhase[]>> 
 export interface RepairState {
   readonly phase: RepairPhase;
   readonly manifest: RepairManifest;
-  /** The manifest has a change that must be on disk before any file is renamed or deleted. */
+  /** The manifest (the repair's state file) has changed, and must be on disk before a log is renamed or deleted. */
   readonly mustStore: boolean;
   /** Whether this broker reports the replica's log directory to the controller as lost. */
   readonly isLost: boolean;
-  /** The disk's queue has admitted the copy, and reserves its space. */
+  /** The repair has got its turn among those of its log directory, and disk space is reserved for the new log. */
   readonly isAdmitted: boolean;
   readonly leavesAfterMs: number;
   readonly copiesAfterMs: number;
@@ -34,66 +38,73 @@ export interface RepairState {
   readonly waitsFor: string;
 }
 
-/** How the former files compare with the current log. */
+/** How a replica's former files (its old log) compare with the copy that it is fetching from the leader. */
 export interface FormerFacts {
-  /** The former files had loaded without an error, and none has been deleted since, so they can be the log again. */
+  /**
+   * The replica's old log had loaded without an error, and still has all its segments, so it can be put back in use.
+   */
   readonly canLead: boolean;
-  /** The former files had loaded without an error, and the copy has reached their log end offset. */
+  /** The replica's old log had loaded without an error, and the newly fetched log has reached its log end offset. */
   readonly isReached: boolean;
-  /** The former files have committed records that the copy lacks. */
+  /** The replica's old log has committed records that the newly fetched log lacks. */
   readonly isAhead: boolean;
-  /** The copy is known to have the last record of the former files, whether that record is committed or not. */
+  /** The newly fetched log is known to have the last record of the replica's old log, committed or not. */
   readonly isContained: boolean;
 }
 
-/** What the metadata and the disk show. */
+/** What the cluster metadata and the disk show now. A replica's repair chooses its next step from these facts. */
 export interface RepairFacts {
   readonly nodeId: number;
   readonly nowMs: number;
   /**
-   * How long a replica that withdraws its lost mark now waits before it leaves again. The time is random, so that two
-   * replicas that have left at the same moment do not do so again.
+   * A replica that has left the ISR for a repair becomes electable again if its partition loses the leader. It then
+   * waits this long before it leaves again. The time is random, so that two replicas do not keep leaving together.
    */
   readonly returnedWaitMs: number;
-  /** Undefined once this broker has no replica of the partition. */
+  /** The partition's metadata. Undefined once the partition is deleted, or is no longer assigned to this broker. */
   readonly partition: PartitionRegistration | undefined;
   readonly canMarkLost: boolean;
-  /** Null if the current log has failed to load. */
+  /** The topic settings of the replica's current log. Null if that log has failed to load. */
   readonly log: { readonly minInsync: number; readonly isCompacted: boolean } | null;
-  /** The log has failed to load, and may load with its corrupt batches in place. */
+  /** The log has failed to load, but a second attempt that leaves its corrupt batches in place may succeed. */
   readonly maySalvage: boolean;
   readonly former: FormerFacts | null;
   /**
-   * Why the log directory's queue would not start this copy now, such as a lack of space. Null if it would start it.
+   * Why this replica cannot start to fetch its log again now: other repairs on its disk, or a lack of free space. Null
+   * if it can start.
    */
   readonly queueWaitsFor: string | null;
-  /** The copy has run out of space. */
+  /** The replica is fetching its log again, and the disk had too little free space for the last append. */
   readonly isDiskTight: boolean;
 }
 
 export type RepairEvent =
-  /** With `isBusy`, earlier effects are still running. The machine then notes elections, and starts no effect. */
+  /**
+   * The periodic event that brings the current metadata and disk state. With `isBusy`, the disk work of an earlier step
+   * is still running, so the state machine only records elections, and starts no further work.
+   */
   | { readonly type: "observed"; readonly facts: RepairFacts; readonly isBusy: boolean }
   | { readonly type: "requested"; readonly cause: RepairManifest["cause"]; readonly copiesAfterMs: number }
   | { readonly type: "stored"; readonly manifest: RepairManifest }
-  /** The corruption in the replica's own log has been repaired in another way, so no copy is needed. */
+  /** The corruption in the replica's log has been repaired in another way, so the log need not be fetched again. */
   | { readonly type: "withdrawn" }
-  /** The current log is now an empty one. */
+  /** The faulty log has been replaced by an empty one, which the replica now fetches from the leader. */
   | { readonly type: "replaced" }
-  /** The former files are about to become the current log. */
+  /** The replica is about to put its old log back in use, because the partition has no leader and may need it. */
   | { readonly type: "restoring" }
-  /** The copy has reached its leader's log end offset. */
+  /** The newly fetched log has reached the leader's log end offset. */
   | { readonly type: "caughtUp" }
   | { readonly type: "batchSupplied" }
-  /** The kept files are deleted, or left to the operator. */
+  /** The replica's old log has been deleted, or handed over to the operator, so the repair is rid of it. */
   | { readonly type: "released" };
 
 /**
- * The effects of a step run in order, and a failure skips the rest. The next observation tries again.
+ * The actions that the repair's state machine asks its caller to perform. They run in order, and a failure skips the
+ * rest. The state machine runs again within half a second, and then asks for what is still needed.
  *
- * - `store`, `replace`, `restore`, `deleteKept` and `setAside` report back with an event.
- * - `report` tells the controller whether the replica is lost.
- * - `deletePassed` deletes the former segments that the copy has passed.
+ * - `store`, `replace`, `restore`, `deleteKept` and `setAside` send the state machine an event when they act.
+ * - `report` tells the controller whether the replica's log directory counts as lost.
+ * - `deletePassed` deletes the segments of the old log whose offsets the replica has fetched again.
  */
 export type RepairEffect =
   | "store"

@@ -1,9 +1,10 @@
 /**
- * When a replica that must be copied again may leave its partition, and when it may give up its log.
+ * The rules for a replica whose log is faulty, and must be fetched again from the leader: when it may leave the ISR,
+ * and when it may give up that log.
  *
  * A *candidate* is a replica that the controller may elect in a clean election, because it was in the last ISR or is an
- * eligible leader replica (ELR). The *former files* are a replica's old log, which it keeps while it fetches a new
- * copy.
+ * eligible leader replica (ELR). The *former files* are the replica's old log, which it keeps while it fetches a new
+ * log, the *copy*. A replica is *marked as lost* while the metadata has its log directory as lost (KIP-858).
  */
 import { candidatesOf } from "../../../metadata/candidates.ts";
 import { LOST_DIRECTORY, NO_LEADER, type PartitionRegistration } from "../../../metadata/image.ts";
@@ -13,9 +14,9 @@ export const isMarkedLost = ({ directories, replicas }: PartitionRegistration, n
   directories[replicas.indexOf(nodeId)] === LOST_DIRECTORY;
 
 /**
- * Whether the replica may leave the ISR in order to be copied. A leader may leave if any other replica is in the ISR,
- * because consumers cannot read past its corrupt batch. A follower stays if its leaving would take the ISR below
- * `min.insync.replicas`, as long as it can wait for another replica to return.
+ * Whether a replica with a faulty log may leave the ISR, in order to fetch its log again. A leader may leave if any
+ * other replica is in the ISR, because consumers cannot read past its corrupt batch. A follower stays if the ISR would
+ * fall below `min.insync.replicas`, unless all replicas are in the ISR, so that there is none to wait for.
  *
  * Example: the replicas are 1, 2 and 3, the ISR is 1 and 2, and `minInsync` is 2. Leader 1 may leave. Follower 2 waits
  * until 3 is in the ISR again.
@@ -28,8 +29,9 @@ export function mayLeave({ leader, isr, replicas }: PartitionRegistration, nodeI
 }
 
 /**
- * Whether another replica leads, and the controller can no longer elect this one. Before KIP-858 no replica can be
- * marked as lost, so it must have stopped being a candidate instead.
+ * Whether another replica leads, and the controller can no longer elect this one, because the metadata has its log
+ * directory as lost (KIP-858). If the metadata version is too old for that, the replica must instead be neither in the
+ * last ISR nor an eligible leader replica.
  */
 export function hasLeft(partition: PartitionRegistration, nodeId: number, canMarkLost: boolean): boolean {
   if (partition.leader === NO_LEADER || partition.isr.includes(nodeId)) return false;
@@ -37,20 +39,23 @@ export function hasLeft(partition: PartitionRegistration, nodeId: number, canMar
 }
 
 /**
- * Whether a replica that is marked as lost must withdraw that mark, because the partition has no leader. If the replica
- * still has its own log, that log may be the only one left, so it always returns. An unfinished copy returns only if it
- * is no candidate: as a candidate it could win a clean election, although it lacks committed records.
+ * Whether a replica that has reported its log directory as lost must become electable again, because the partition has
+ * no leader. A replica that still has its old log always must, since that log may be the only one left.
+ *
+ * With `isCopy`, its log is only partly fetched again. It then stays unelectable if it is in the last ISR or is an
+ * eligible leader replica, because it could win a clean election although it lacks committed records.
  */
 export function mustReturn(partition: PartitionRegistration, nodeId: number, isCopy: boolean): boolean {
   return partition.leader === NO_LEADER && !(isCopy && candidatesOf(partition).includes(nodeId));
 }
 
 /**
- * Whether a clean election must compare this replica's former files. That is so if the partition has no leader, and the
- * replica is marked as lost but is still a candidate.
+ * Whether a clean election must consider the old log that this replica keeps while it fetches a new one. That is so if
+ * the partition has no leader, and the replica has reported its log directory as lost, but is still in the last ISR or
+ * is an eligible leader replica.
  *
- * Example: the ISR was 1 and 2, with 100 committed records. Broker 2 began a copy and has fetched 30, when leader 1
- * dies. Broker 1 may never return, so the former files of broker 2 may be the only log with all 100.
+ * Example: the ISR was 1 and 2, with 100 committed records. Broker 2 has fetched 30 of them again when leader 1 dies.
+ * Broker 1 may never return, so the old log of broker 2 may be the only one with all 100.
  */
 export function needsFormerLog(partition: PartitionRegistration, nodeId: number): boolean {
   return partition.leader === NO_LEADER && isMarkedLost(partition, nodeId) && candidatesOf(partition).includes(nodeId);
@@ -58,7 +63,8 @@ export function needsFormerLog(partition: PartitionRegistration, nodeId: number)
 
 /**
  * Whether a log that has failed to load must be loaded with its corrupt batches in place, so that it can lead. That is
- * so if the partition has no leader, and every candidate is marked as lost.
+ * so if the partition has no leader, and every replica that a clean election could choose has reported its log
+ * directory as lost.
  */
 export function needsCorruptLog(partition: PartitionRegistration, nodeId: number): boolean {
   if (partition.replicas.length === 1 || !needsFormerLog(partition, nodeId)) return false;
@@ -66,8 +72,9 @@ export function needsCorruptLog(partition: PartitionRegistration, nodeId: number
 }
 
 /**
- * Whether the controller is about to elect a leader from one log alone. With the candidates 1 and 2, and no readable
- * log on broker 1, it elects broker 2 without a comparison, although broker 1's files may have more records.
+ * Whether the controller is about to elect the only other eligible replica, without comparing its log with this one. If
+ * brokers 1 and 2 are eligible, and the log of broker 1 has failed to load, the controller elects broker 2, although
+ * the files of broker 1 may have more records.
  */
 export function leavesOneCandidate(partition: PartitionRegistration, nodeId: number): boolean {
   const candidates = candidatesOf(partition);
