@@ -80,6 +80,15 @@ async function start(): Promise<(number | undefined)[]> {
 const names = () => disk.list("/b").flatMap(({ name }) => (name.startsWith("orders") ? [name] : []));
 
 describe("the copy of an interrupted move", () => {
+  test("is kept if the log with its name is of a deleted topic", async () => {
+    await interrupted(false);
+    const file = disk.open("/a/orders-0/partition.metadata");
+    disk.write(file, 0, [Buffer.from(`version: 0\ntopic_id: ${TOPIC_ID.replace("S", "T")}`)]);
+    disk.close(file);
+    expect(await start()).toEqual([9, undefined]);
+    expect(names()).toEqual([expect.stringMatching(/-stray$/)]);
+  });
+
   test("is deleted if the original is valid", async () => {
     await interrupted(false);
     expect(await start()).toEqual([9, undefined]);

@@ -42,7 +42,7 @@ export async function resolveDuplicateLogs(directories: readonly LogDirectory[],
  * A disk that was away can return with the log of a deleted topic of the same name. Only the metadata tells which log
  * is the current one, so both stay until the replica is opened.
  */
-function isOfSameTopic({ topicId }: Log, other: Log | null): boolean {
+function isOfSameTopic({ topicId }: Pick<Log, "topicId">, other: Log | null): boolean {
   return other !== null && (topicId === null || other.topicId === null || topicId === other.topicId);
 }
 
@@ -83,8 +83,13 @@ async function cleanUpFutureLogs(
   logger: Logger,
 ): Promise<void> {
   for (const { name, topic, partition } of directory.moving.left()) {
-    if (directories.some((each) => each.offline === null && each.log(topic, partition) !== null)) {
-      const hasOriginal = directories.some(({ logs }) => logs.has(`${topic}-${partition}`));
+    const online = directories.filter(({ offline }) => offline === null);
+    const copy = { topicId: directory.moving.topicIdOf(name) };
+    if (online.some((each) => isOfSameTopic(copy, each.log(topic, partition)))) {
+      const hasOriginal = online.some(
+        ({ moving, corruptLogs }) =>
+          moving.hasCurrentOnDisk(topic, partition) && !corruptLogs.has(`${topic}-${partition}`),
+      );
       assert(hasOriginal, "an unfinished copy is deleted only beside its original");
       await directory.moving.drop(topic, partition);
     } else if (directories.every(({ offline }) => offline === null)) {

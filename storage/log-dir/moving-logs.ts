@@ -7,10 +7,17 @@ import { assert } from "../../base/assert.ts";
 import type { Clock, Disk } from "../../base/ports.ts";
 import { replaceFile } from "../files/checkpoint.ts";
 import { withDiskSpace } from "../files/disk-full.ts";
-import { FUTURE_DIRECTORY_SUFFIX, parseLogDirectoryName, STRAY_DIRECTORY_SUFFIX } from "../files/names.ts";
+import {
+  FUTURE_DIRECTORY_SUFFIX,
+  logDirectoryName,
+  parseLogDirectoryName,
+  STRAY_DIRECTORY_SUFFIX,
+} from "../files/names.ts";
 import { COPY_MARK_FILE } from "../files/own-files.ts";
 import { removeFile, removeTree } from "../files/remove-tree.ts";
 import type { Log } from "../log/log.ts";
+import { readPartitionMetadata } from "../log/partition-metadata.ts";
+import { isCorruption } from "../segment/corrupt-file.ts";
 
 /** The operations of the log directory that moves need. */
 export interface MovingLogsHost {
@@ -144,6 +151,22 @@ export class MovingLogs {
       if (parsed?.kind !== "future" || used.has(`${this.host.path}/${name}`)) return [];
       return [{ name, topic: parsed.topic, partition: parsed.partition }];
     });
+  }
+
+  /** Of a future log from `left`. Null if its `partition.metadata` is missing or corrupt. */
+  topicIdOf(name: string): string | null {
+    try {
+      return readPartitionMetadata(this.host.disk, `${this.host.path}/${name}`);
+    } catch (error) {
+      if (isCorruption(error)) return null;
+      this.host.failIfDisk(error);
+      throw error;
+    }
+  }
+
+  /** Whether this log directory has the partition's current log, according to the disk and not to the loaded logs. */
+  hasCurrentOnDisk(topic: string, partition: number): boolean {
+    return this.host.disk.info(`${this.host.path}/${logDirectoryName(topic, partition)}`) !== null;
   }
 
   private async open(name: string, topic: string, partition: number, topicId: string): Promise<Log> {

@@ -4,7 +4,7 @@ import { nextSlice } from "../../base/slices.ts";
 import * as batch from "../../protocol/records/batch.ts";
 import { LOG_STARTS_FILE } from "../files/checkpoint.ts";
 import { REPLAY_BUFFER_BYTES } from "../producer-state/producer-rebuild.ts";
-import { firstOffsetOf, lastOffsetOf, leaderEpochOf } from "../segment/batch-facts.ts";
+import { firstOffsetOf, isIntact, lastOffsetOf, leaderEpochOf } from "../segment/batch-facts.ts";
 import { CorruptFile } from "../segment/corrupt-file.ts";
 import type { Segment } from "../segment/segment.ts";
 import type { SegmentList } from "../segment/segment-list.ts";
@@ -85,9 +85,12 @@ export class EpochRecovery {
     const last = this.segments.all.findLast(({ sizeBytes }) => sizeBytes > 0);
     if (last === undefined) return false;
     const walk = last.searchFor(Number.POSITIVE_INFINITY);
-    let isOld = false;
-    while (walk.next()) isOld = batch.magic(walk.bytes, walk.at) < 2;
-    return isOld;
+    let old: { readonly position: number; readonly sizeBytes: number } | null = null;
+    while (walk.next()) {
+      old = batch.magic(walk.bytes, walk.at) < 2 ? { position: walk.position, sizeBytes: walk.sizeBytes } : null;
+    }
+    // Corruption can change the magic byte of a newer batch, but that batch then lacks an old format's checksum.
+    return old !== null && isIntact(this.options.disk.read(last.file.get(), old.position, old.sizeBytes), 0);
   }
 
   /** Without a checkpoint, only the epochs of reindexed segments are known. Other batches would contradict them. */

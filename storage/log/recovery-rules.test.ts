@@ -202,3 +202,9 @@ test.each<[string, Changes, Partial<LogOptions>]>([
     expect([log.logEndOffset, log.epochs.entries()]).toEqual([6, []]);
   }
 });
+
+test("a corrupt magic byte in the last batch does not pass for an old message format", async () => {
+  const changes = { ...edited(4, (bytes) => bytes.set([0], SIZE + 16)), [logName(6)]: new Uint8Array() };
+  const { log } = await load(changes, {});
+  expect(log.epochs.entries().map(({ epoch }) => epoch)).toEqual([0, 1]);
+});

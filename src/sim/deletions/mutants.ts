@@ -80,7 +80,7 @@ const rows: readonly Row[] = [
     "      hosted?.partitions.delete(partition);\n      replica.stop(error);", "      replica.stop(error);",
     `${PARTITION}/replica-lifecycle.test.ts`, "no request reaches a deleted log"],
   ["startup deletes a copy whose original is missing", "storage/log-dir/duplicate-logs.ts",
-    "each.offline === null && each.log(topic, partition) !== null))", "each.offline === null))",
+    "isOfSameTopic(copy, each.log(topic, partition))", "true",
     "storage/log-dir", "an unfinished copy is deleted only beside its original"],
   ["the metadata log is truncated too far", "src/broker/raft/driver/fetcher.ts",
     "endOffset: at.offset, lastEpoch", "endOffset: 0, lastEpoch",
