@@ -33,7 +33,7 @@ const ERROR = new RegExp(
 );
 const SHOWN_MAX = 10;
 
-function errorsIn(log: string): string[] {
+export function errorsIn(log: string): string[] {
   return Array.from(log.matchAll(ERROR), ([all, text]) => text ?? (all[0] === "{" ? JSON.parse(all).message : all));
 }
 

@@ -63,6 +63,10 @@ export async function startSeaweedFs(saved: string): Promise<AsyncDisposable> {
       } finally {
         await server.end("SIGKILL");
         rmSync(directory, { recursive: true });
+        // Its gRPC ports are 10,000 above the others.
+        const ports = [0, 1, 2, 3].flatMap((n) => [firstPort + n, firstPort + n + 10_000]);
+        for (const name of new Bun.Glob(`seaweedfs-*-{${ports}}.sock`).scanSync({ cwd: "/tmp", onlyFiles: false }))
+          rmSync(join("/tmp", name), { force: true });
       }
     },
   };

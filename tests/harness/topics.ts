@@ -85,7 +85,7 @@ export async function transactor(bootstrap, id, properties = {}) {
 }
 
 /** A partition's range, its batches' hashes and timestamps by base offset, and its committed records. */
-export function readPartition(client, topic, partition = 0) {
+export function readPartition(client, topic, partition = 0, onRecord = () => {}) {
   const place = { topic, partition };
   const offsetAt = async (time, isolationLevel) =>
     [...allOffsets(await listOffsets(client, [place], time, isolationLevel)).values()][0];
@@ -107,7 +107,9 @@ export function readPartition(client, topic, partition = 0) {
         });
         const fetched = new FetchedRecords({ ...place, ...data, fetchOffset: offset, checkCrcs: true });
         while (!fetched.isExhausted) {
-          for (const { offset: at, key, value } of fetched.read(Infinity)) {
+          for (const record of fetched.read(Infinity)) {
+            const { offset: at, key, value } = record;
+            onRecord(record);
             found.records.push({
               offset: at,
               key: key && String(Buffer.from(key)),

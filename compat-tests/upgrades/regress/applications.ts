@@ -116,11 +116,17 @@ export class Applications {
     for (const [kind, records] of Object.entries({ "not at their offsets": lost, duplicated: doubled, reordered })) {
       if (records.length > 0) notes.push(`${kind}: ${records.slice(0, 5).join(", ")}`);
     }
+    const payments = await readTopic(client, "payments");
+    const numberOf = ({ value }: Read): number => Number(value.split(":")[1]);
+    const unorderedPayments = payments.filter((each, at) => {
+      const before = payments[at - 1];
+      return before?.partition === each.partition && numberOf(before) >= numberOf(each);
+    });
     const consumed = async (): Promise<string[]> => readFileSync(this.#consumedFile, "utf8").split("\n");
     const counts: Counts = {
       // By value: librdkafka reports no offset for a batch that only the response to a later one has confirmed.
       lost: missingIn(valuesIn(orders), valuesIn(acknowledged)) + lostPayments,
-      disordered: misplaced.length + doubled.length + reordered.length,
+      disordered: misplaced.length + doubled.length + reordered.length + unorderedPayments.length,
       undelivered:
         (await neverArriving(valuesIn(orders), consumed)) +
         (await neverArriving(valuesIn(orders), async () => [...this.#kafkajs.values.keys()])),
@@ -129,8 +135,8 @@ export class Applications {
     if (standby !== undefined) {
       const reader = await connect(addressOf(standby));
       using _ = { [Symbol.dispose]: () => reader.close() };
-      counts.unmirrored = await neverArriving(valuesIn(orders), async () =>
-        valuesIn(await readTopic(reader, "orders")),
+      counts.unmirrored = await neverArriving(valuesIn([...orders, ...payments]), async () =>
+        valuesIn([...(await readTopic(reader, "orders")), ...(await readTopic(reader, "payments"))]),
       );
     }
     return counts;

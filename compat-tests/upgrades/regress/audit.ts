@@ -15,7 +15,7 @@ import { readBack } from "./read-back.ts";
 import type { Counts } from "./verdict.ts";
 
 /** What the gate's mirror is set to copy. It keeps a topic that its source has deleted. */
-const MIRRORED: readonly EntryKind[] = ["records", "keys", "offsets"];
+const MIRRORED: readonly EntryKind[] = ["records", "places", "keys", "offsets"];
 
 export class Audit {
   readonly #deployment: UsedDeployment;
@@ -61,7 +61,9 @@ export class Audit {
     ];
     const options = { what: "local segments to be deleted", intervalMs: 500, timeoutMs: TIMEOUT_MS };
     await until(localStarts, { holds: (offsets) => !offsets.includes(0), ...options });
-    return { unlikeTiered: this.#note("the remote tier", await readBack(site, this.#ledger.entries, ["records"], 0)) };
+    return {
+      unlikeTiered: this.#note("the remote tier", await readBack(site, this.#ledger.entries, ["records", "places"], 0)),
+    };
   }
 
   async ofSink(): Promise<Counts> {

@@ -88,7 +88,7 @@ export async function fillBudget(deployment: UsedDeployment, notes: string[]): P
   return {
     clientErrors: failed.length,
     deletedEarly: await countDeletedTooEarly(client),
-    lost: taken - backlog.records.length + (failed.length > 0 ? 0 : missing.length),
-    disordered: invoices.records.length - written.size,
+    lost: Math.max(0, taken - backlog.records.length) + (failed.length > 0 ? 0 : missing.length),
+    disordered: invoices.records.length - written.size + Math.max(0, backlog.records.length - taken),
   };
 }

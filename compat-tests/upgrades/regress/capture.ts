@@ -25,7 +25,9 @@ export class Capture {
     const server = cleanup.adopt(await startPostgres(), (each) => each.dispose());
     const shop = await server.createDatabase("shop");
     await shop.query(`CREATE TABLE stock (${COLUMNS}); INSERT INTO stock SELECT g, g FROM generate_series(1, 500) g`);
-    await server.query(`CREATE TABLE shop_public_stock (${COLUMNS}, CONSTRAINT positive CHECK (amount >= 0))`);
+    // A sequence advances although its transaction is rolled back, so it shows that the table has rejected a row.
+    await server.query(`CREATE SEQUENCE rejections; CREATE TABLE shop_public_stock (${COLUMNS},
+      CONSTRAINT positive CHECK (CASE WHEN amount >= 0 THEN true ELSE nextval('rejections') < 0 END))`);
     await newTopic(client, TOPIC, PARTITIONS, {}, plan.nodes);
     const source = {
       name: "source",
@@ -63,7 +65,11 @@ export class Capture {
   async change(): Promise<void> {
     const round = ++this.#round;
     if (round === 2) await this.#shop.query("INSERT INTO stock VALUES (0, -1)");
-    if (round === 3) await this.#server.query("ALTER TABLE shop_public_stock DROP CONSTRAINT positive");
+    if (round === 3) {
+      const hasRejected = async () => (await this.#server.query("SELECT 1 FROM rejections WHERE is_called")).length > 0;
+      await until(hasRejected, { what: "the copy to reject a row", intervalMs: 500, timeoutMs: TIMEOUT_MS });
+      await this.#server.query("ALTER TABLE shop_public_stock DROP CONSTRAINT positive");
+    }
     await this.#shop.query(`UPDATE stock SET amount = amount + 1, note = 'round ${round}' WHERE id % 3 = 1;
       UPDATE stock SET note = NULL WHERE id % 30 = ${3 * round + 1};
       UPDATE stock SET id = -id WHERE id = ${100 + round};

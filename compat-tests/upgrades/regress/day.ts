@@ -2,6 +2,7 @@
 import { appendFileSync } from "node:fs";
 import { messageOf } from "../../../base/message-of.ts";
 import { allOffsets, deleteRecords, listOffsets, offsetTimes } from "../../../src/client/admin/leaders.ts";
+import { errorsIn } from "../../../tests/harness/node-checks.ts";
 import { run } from "../../../tests/harness/process.ts";
 import { TIMEOUT_MS } from "../../../tests/harness/wait.ts";
 import { Applications } from "./applications.ts";
@@ -30,6 +31,8 @@ interface Day extends DayReleases {
   readonly deployment: UsedDeployment;
   readonly meter: CostMeter;
   readonly applications: Applications;
+  /** By partition of the archive: the offset below which the purge has deleted it. */
+  readonly purgedBelow: Map<number, number>;
 }
 
 /** Returns how many records are missing. No segment of the topic has expired as a whole. */
@@ -67,13 +70,27 @@ async function traffic({ deployment }: Day): Promise<Counts> {
   return { unreplayed };
 }
 
-async function purge({ deployment: { client, plan } }: Day): Promise<void> {
+async function purge({ deployment: { client, plan }, purgedBelow }: Day): Promise<void> {
   await inEachPartition(async (partition) => {
     const place = { topic: "archive", partition };
     const [end = 0] = allOffsets(await listOffsets(client, [place], offsetTimes.latest)).values();
-    allOffsets(await deleteRecords(client, [{ ...place, offset: Math.floor((end * plan.purgePercent) / 100) }]));
+    const offset = Math.floor((end * plan.purgePercent) / 100);
+    allOffsets(await deleteRecords(client, [{ ...place, offset }]));
+    purgedBelow.set(partition, offset);
   });
   await Bun.sleep(PAUSE_MS);
+}
+
+/** By how many records the archive's partitions start earlier or later than the purge has asked. */
+async function countUnlikePurge({ deployment: { client }, purgedBelow }: Day): Promise<number> {
+  let count = 0;
+  for (const [partition, offset] of purgedBelow) {
+    const read = async () =>
+      allOffsets(await listOffsets(client, [{ topic: "archive", partition }], offsetTimes.earliest));
+    const [start = 0] = (await client.retry(read)).values();
+    count += Math.abs(start - offset);
+  }
+  return count;
 }
 
 /** Each node in turn loses the others, while clients still reach it. A single node loses its clients. */
@@ -116,10 +133,11 @@ const STEPS: Readonly<Record<StepName, (day: Day) => Promise<Counts> | Promise<v
   restart: (day) => rollingRestart(day, day.tested),
   upgrade: (day) => rollingRestart(day, day.tested),
   downgrade: (day) => rollingRestart(day, day.baseline),
+  return: (day) => rollingRestart(day, day.tested),
 };
 
 /** After these steps a group may have rebalanced, and so get records again. */
-const FAULTS: readonly string[] = ["cuts", "restart", "upgrade", "downgrade"] satisfies StepName[];
+const FAULTS: readonly string[] = ["cuts", "restart", "upgrade", "downgrade", "return"] satisfies StepName[];
 
 /** One message for each kind of problem. */
 async function findings(deployment: UsedDeployment): Promise<string[]> {
@@ -131,8 +149,8 @@ async function findings(deployment: UsedDeployment): Promise<string[]> {
 const kindOfError = (line: string): string => line.replace(/\S*\d\S*/g, "");
 
 /** One line for each kind of error. */
-function loggedErrors({ allNodes }: UsedDeployment): string[] {
-  const lines = allNodes.flatMap(({ output }) => output.match(/(?<=^\S+ \S+ )error .*/gm) ?? []);
+function loggedErrors({ startedNodes }: UsedDeployment): string[] {
+  const lines = startedNodes.flatMap(({ output }) => errorsIn(output));
   return [...new Map(lines.map((line) => [kindOfError(line), line])).values()];
 }
 
@@ -146,7 +164,7 @@ export async function runDay(deployment: UsedDeployment, releases: DayReleases, 
   using applications = new Applications(deployment);
   await using cleanup = new AsyncDisposableStack();
   const result: DayResult = { counts: {}, notes: [], failure: null };
-  const day: Day = { ...releases, deployment, meter, applications };
+  const day: Day = { ...releases, deployment, meter, applications, purgedBelow: new Map() };
   const spans: { name: string; startMs: number; endMs: number }[] = [];
   let [step, hadFault] = ["start", false];
   const begin = (name: string): void => {
@@ -169,6 +187,7 @@ export async function runDay(deployment: UsedDeployment, releases: DayReleases, 
       });
       hadFault ||= FAULTS.includes(step);
       Object.assign(result.counts[step], await audit.ofCluster(), step === "backup" && (await audit.ofBackup()));
+      result.counts[step].unlikePurge = await countUnlikePurge(day);
       if (!hadFault) result.counts[step].redelivered = applications.redeliveries;
       spans.push({ name: step, startMs: spans.at(-1)?.endMs ?? 0, endMs: Date.now() });
     }

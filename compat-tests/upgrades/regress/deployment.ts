@@ -71,6 +71,7 @@ export class UsedDeployment {
   client!: Client;
   nodes: readonly ClusterNode[] = [];
   standby: ClusterNode | undefined;
+  restored: ClusterNode | undefined;
   /** Of the operator and the ledger. The standby and a restored node are open. */
   access: ClusterAccess = OPEN_ACCESS;
   /** Of the stock clients. */
@@ -88,6 +89,10 @@ export class UsedDeployment {
   }
   get allNodes(): readonly ClusterNode[] {
     return this.standby === undefined ? this.nodes : [...this.nodes, this.standby];
+  }
+  /** With the node of the restore, which has stopped again. */
+  get startedNodes(): readonly ClusterNode[] {
+    return this.restored === undefined ? this.allNodes : [...this.allNodes, this.restored];
   }
   get turnsFile(): string {
     return join(this.home, "turns");
@@ -173,6 +178,7 @@ export class UsedDeployment {
     const authorizer = { ...AUTHORIZER, "super.users": "User:node;User:ANONYMOUS" };
     const settings = { "log.dirs": join(this.home, "restored"), ...(this.plan.hasAcls && authorizer) };
     const [node] = await this.#configure(this.network.sites.slice(-1), true, () => settings);
+    this.restored = node;
     await this.start(node as ClusterNode);
     return node as ClusterNode;
   }

@@ -11,8 +11,6 @@ import { PARTITIONS } from "./used-state.ts";
 
 const NAME = "jobs";
 const JOBS_OF_PARTITION = 5;
-/** A consumer that does not poll sends its acknowledgements within this time, unless the machine is slow. */
-const ACKNOWLEDGEMENT_MS = 2_000;
 
 interface Worker {
   readonly client: Client;
@@ -24,8 +22,8 @@ const jobOf = ({ value, partition }: ConsumerRecord): string => `${Buffer.from(v
 export class Jobs {
   readonly #deployment: UsedDeployment;
   #count = 0;
-  /** A worker that is busy with the first job of each partition during the step, and has accepted the later ones. */
-  #busy: (Worker & { readonly held: string[]; readonly accepted: string[] }) | null = null;
+  /** A worker that is busy with some jobs of each partition during the step, and has accepted those in between. */
+  #busy: (Worker & { readonly held: string[] }) | null = null;
 
   constructor(deployment: UsedDeployment) {
     this.#deployment = deployment;
@@ -37,35 +35,36 @@ export class Jobs {
       await newTopic(client, NAME, PARTITIONS, {}, plan.nodes);
       await alterConfigs(client, "group", NAME, [["share.auto.offset.reset", "earliest"]]);
     }
-    const jobs = await this.#write();
-    const [held, accepted] = [jobs.slice(0, PARTITIONS), jobs.slice(PARTITIONS)];
     const worker = await this.#join();
-    this.#busy = { ...worker, held, accepted };
-    const differences = compare(jobs, await receive(worker.consumer, jobs, held));
-    if (differences.length > 0) throw new Error(differences.join("; "));
-    await Bun.sleep(ACKNOWLEDGEMENT_MS);
+    const held: string[] = [];
+    this.#busy = { ...worker, held };
+    // A fetch carries the acknowledgements that were made before it was sent. One may be in flight already, so they
+    // are stored once two further jobs have arrived, one after the other.
+    for (const count of [JOBS_OF_PARTITION, 1, 1]) {
+      const jobs = await this.#write(count);
+      held.push(...jobs.slice(0, PARTITIONS));
+      const differences = compare(jobs, await receive(worker.consumer, jobs, held));
+      if (differences.length > 0) throw new Error(differences.join("; "));
+    }
   }
 
   /**
-   * The busy worker leaves, and another one must get the jobs that it held, and new ones. A job of an earlier round
+   * The busy worker leaves, and another one must get the jobs that it held, and new ones. An accepted job
    * that comes again would be ahead of them in its partition.
    */
   async work(): Promise<string[]> {
     const busy = this.#busy;
     if (busy === null) return [];
     this.#busy = null;
-    // The step may have ended its session, and so have cost it the last acknowledgements.
+    // The step may have ended its session.
     await busy.consumer.close().catch(() => {});
     busy.client.close();
-    const open = [...busy.held, ...(await this.#write())];
+    const open = [...busy.held, ...(await this.#write(JOBS_OF_PARTITION))];
     const { client, consumer } = await this.#join();
     using _ = { [Symbol.dispose]: () => client.close() };
     const delivered = await receive(consumer, open, []);
     await consumer.close();
-    return compare(
-      open,
-      delivered.filter((job) => !busy.accepted.includes(job)),
-    );
+    return compare(open, delivered);
   }
 
   async #join(): Promise<Worker> {
@@ -73,11 +72,11 @@ export class Jobs {
     return { client, consumer: new ShareConsumer(client, [NAME], { warn() {} }) };
   }
 
-  async #write(): Promise<string[]> {
+  async #write(count: number): Promise<string[]> {
     const { bootstrap, access } = this.#deployment;
     using producer = await transactor(bootstrap, NAME, access.properties);
     const jobs: string[] = [];
-    for (let n = 0; n < JOBS_OF_PARTITION; n++) {
+    for (let n = 0; n < count; n++) {
       const job = `job ${this.#count++}`;
       await producer.send(NAME, job);
       for (let partition = 0; partition < PARTITIONS; partition++) jobs.push(`${job} of partition ${partition}`);

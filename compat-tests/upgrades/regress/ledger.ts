@@ -3,12 +3,14 @@
  * exactly that. The baseline begins the ledger, and the day adds to it between its steps.
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import type { NewRecord } from "../../../protocol/records/builder.ts";
 import { createAcls, deleteAcls } from "../../../src/client/admin/acls.ts";
 import { alterConfigs } from "../../../src/client/admin/configs.ts";
 import { alterOffsets } from "../../../src/client/admin/groups.ts";
 import { createPartitions, deleteTopics } from "../../../src/client/admin/topics.ts";
 import type { Client } from "../../../src/client/client.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
+import type { DeliveryCallback } from "../../../src/client/producer/producer-batch.ts";
 import { connect, newTopic, recordOf, transactor } from "../../../tests/harness/topics.ts";
 import type { ClusterAccess } from "./access.ts";
 
@@ -19,7 +21,17 @@ export const [RECORDS_TOPIC, KEYS_TOPIC] = [`${KEPT}records`, `${KEPT}keys`];
 /** The topic setting that the ledger changes. */
 export const SETTING = "max.message.bytes";
 
-export const ENTRY_KINDS = ["records", "keys", "offsets", "topics", "acls", "users", "quotas", "schemas"] as const;
+export const ENTRY_KINDS = [
+  "records",
+  "places",
+  "keys",
+  "offsets",
+  "topics",
+  "acls",
+  "users",
+  "quotas",
+  "schemas",
+] as const;
 export type EntryKind = (typeof ENTRY_KINDS)[number];
 /** By kind and id, such as "kept-1 kept-records-0" for an offset. */
 export type Entries = Record<EntryKind, Record<string, string>>;
@@ -35,6 +47,12 @@ export interface LedgerSite {
   readonly hasTiering: boolean;
   /** Runs `odradek` against it. */
   command(args: readonly string[]): Promise<unknown>;
+}
+
+/** An entry of `places`, which has each record outside a transaction by its offset, with all that it carries. */
+export function placeText({ value, timestamp, headers }: Pick<NewRecord, "value" | "timestamp" | "headers">): string {
+  const textOf = (bytes: Uint8Array | null): string => String(Buffer.from(bytes ?? []));
+  return `${textOf(value)} at ${timestamp} with ${headers?.map((header) => `${header.key}=${textOf(header.value)}`)}`;
 }
 
 const range = (length: number): number[] => Array.from({ length }, (_, index) => index);
@@ -97,8 +115,14 @@ export class Ledger {
     using _ = { [Symbol.dispose]: () => client.close() };
     const producer = await Producer.create(client);
     const failures: Error[] = [];
-    const send = (topic: string, partition: number, value: string | null, key: string | null = null): unknown =>
-      producer.send(topic, recordOf(value, key), (failure) => failure && failures.push(failure), partition);
+    const send = (topic: string, partition: number, value: string | null, key: string | null = null): void => {
+      const record = recordOf(value, key);
+      const onDelivery: DeliveryCallback = (failure, _, offset) => {
+        if (failure !== null) failures.push(failure);
+        else if (topic === RECORDS_TOPIC) this.entries.places[`${partition}@${offset}`] = placeText(record);
+      };
+      producer.send(topic, record, onDelivery, partition);
+    };
     for (const topic of [RECORDS_TOPIC, KEYS_TOPIC]) await producer.prepare(topic);
     // Several batches, so that a copy which lacks the first or the last one shows.
     for (const batch of range(3)) {

@@ -13,7 +13,16 @@ test("four seeds have every pair of the main choices, and eight every combinatio
 
 test("the default seeds have every step, a mirror, ACLs and a cluster of init", () => {
   const steps = new Set(plans(4).flatMap((plan) => plan.steps));
-  expect([...steps].sort()).toEqual(["backup", "cuts", "downgrade", "purge", "restart", "traffic", "upgrade"]);
+  expect([...steps].sort()).toEqual([
+    "backup",
+    "cuts",
+    "downgrade",
+    "purge",
+    "restart",
+    "return",
+    "traffic",
+    "upgrade",
+  ]);
   expect(plans(4).some(({ isOfInit }) => isOfInit)).toBe(true);
   expect(plans(4).some(({ hasAcls }) => hasAcls)).toBe(true);
   expect(plans(4).some(({ hasMirror, idleTransactionalIds }) => hasMirror && idleTransactionalIds >= 20_000)).toBe(
@@ -28,3 +37,8 @@ test.each(["hasDeleteDelay", "hasTiering", "hasShareGroup", "hasCapture", "hasBu
     expect(found.map(({ nodes }) => nodes).sort()).toEqual([1, 3]);
   },
 );
+
+test("nothing but the downgrade itself runs on the baseline", () => {
+  const steps = plans(30).flatMap((plan) => plan.steps);
+  expect(new Set(steps.filter((_, at) => steps[at - 1] === "downgrade"))).toEqual(new Set(["return"]));
+});

@@ -3,7 +3,7 @@ import { Dice } from "../../../base/testing/dice.ts";
 
 export const MIB = 1 << 20;
 
-export type StepName = "upgrade" | "traffic" | "purge" | "cuts" | "restart" | "backup" | "downgrade";
+export type StepName = "upgrade" | "traffic" | "purge" | "cuts" | "restart" | "backup" | "downgrade" | "return";
 
 export interface RegressionPlan {
   readonly seed: number;
@@ -31,6 +31,9 @@ export interface RegressionPlan {
   readonly steps: readonly StepName[];
 }
 
+/** The candidate returns right after a downgrade, so that the later steps and the final checks run on it. */
+const withReturn = (step: StepName): StepName[] => (step === "downgrade" ? [step, "return"] : [step]);
+
 /**
  * A seed takes minutes, so the three main choices are not left to chance. Seeds 1 to 4 have every pair of node count,
  * file system and a nearly full disk, and seeds 1 to 8 every combination.
@@ -43,7 +46,7 @@ export function planOf(seed: number): RegressionPlan {
   const chores: StepName[] = dice.chance(0.75) ? ["purge", "cuts", "backup"] : ["purge", "cuts"];
   const steps: StepName[] =
     seed % 3 === 0
-      ? ["upgrade", "traffic", ...dice.shuffled<StepName>([...chores, "downgrade"])]
+      ? ["upgrade", "traffic", ...dice.shuffled<StepName>([...chores, "downgrade"]).flatMap(withReturn)]
       : ["traffic", ...dice.shuffled<StepName>([...chores, "restart"])];
   // Each of these features is in two of four seeds, once on one node and once on three.
   const isOfFirstPair = bit(0) === bit(1);

@@ -17,6 +17,7 @@ import {
   KEYS_TOPIC,
   LEDGER_PARTITIONS,
   type LedgerSite,
+  placeText,
   RECORDS_TOPIC,
   SETTING,
 } from "./ledger.ts";
@@ -36,6 +37,17 @@ const READERS: Readonly<Record<EntryKind, (site: Site, entries: Entries) => Prom
     (await recordsOf(site, RECORDS_TOPIC)).flatMap((records, partition) =>
       records.map(({ value }, count) => [`${partition}#${count}`, value]),
     ),
+  async places({ client }) {
+    const partitions = await Array.fromAsync({ length: LEDGER_PARTITIONS }, async (_, partition) => {
+      const found: Found = [];
+      await readPartition(client, RECORDS_TOPIC, partition, (record) => {
+        const text = placeText(record);
+        if (!text.startsWith("committed")) found.push([`${partition}@${record.offset}`, text]);
+      });
+      return found;
+    });
+    return partitions.flat();
+  },
   keys: async (site) =>
     [...new Map((await recordsOf(site, KEYS_TOPIC)).flat().map(({ key, value }) => [key, value]))].filter(
       ([, value]) => value !== null,

@@ -13,9 +13,10 @@ import {
 import { planOf } from "./plan.ts";
 import { buildCommit, buildWorkingTree } from "./programs.ts";
 import { canRunSeeds, runSeed } from "./run-seed.ts";
-import { comparisonTable, regressionsIn } from "./verdict.ts";
+import { comparisonTable, regressionsIn, uncomparedSteps } from "./verdict.ts";
 
-setDefaultTimeout(900_000);
+// Two builds, the used state, and two rounds.
+setDefaultTimeout(3_000_000);
 const longTest = longOnly(test.skipIf(isLong && !(canRunSeeds() && hasCommit(RELEASE_0_7))));
 
 /** Without the features that 0.7 and 0.8 lack in part. */
@@ -32,7 +33,7 @@ async function regressions(older, newer, plan, rounds) {
   const logs = temporary("logs", folder(cache, "regress")).path;
   const days = await runSeed(plan, { baseline, candidate, rounds, logs });
   console.log(comparisonTable(days, [older, newer]));
-  return regressionsIn(days);
+  return [...regressionsIn(days), ...uncomparedSteps(days).map((step) => `not compared: ${step}`)];
 }
 
 longTest("0.9 replays less, writes more, stalls and fills a disk", async () => {

@@ -1,6 +1,7 @@
 /** One seed: the baseline builds the cluster, and both sides run its day at the same time, under the same load. */
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { messageOf } from "../../../base/message-of.ts";
 import { hasBtrfs } from "../../../tests/harness/loop-device.ts";
 import { mayHaveOwnNetwork, runInOwnNetwork } from "../../../tests/harness/own-network.ts";
 import { cache, folder, has, temporary } from "../../../tests/harness/place.ts";
@@ -8,7 +9,7 @@ import { findPostgres } from "../../../tests/harness/postgres.ts";
 import { isSeaweedFsInstalled } from "../../../tests/harness/seaweedfs.ts";
 import type { RegressionPlan } from "./plan.ts";
 import type { SideJob } from "./side.ts";
-import { type PairedDays, regressionsIn } from "./verdict.ts";
+import { type DayResult, type PairedDays, regressionsIn } from "./verdict.ts";
 
 export interface SeedOptions {
   /** Built checkouts. */
@@ -43,9 +44,14 @@ export async function runSeed(plan: RegressionPlan, options: SeedOptions): Promi
   const rounds: PairedDays[] = [];
   do {
     const round = rounds.length + 1;
-    const days = [side("day", baseline, `baseline-${round}`), side("day", candidate, `candidate-${round}`)] as const;
+    // A candidate that does not start, or hangs, is a regression. If the baseline does, the run cannot be made.
+    const unfinished = (error: unknown): DayResult => ({ counts: {}, notes: [], failure: messageOf(error) });
+    const days = [
+      side("day", baseline, `baseline-${round}`),
+      side("day", candidate, `candidate-${round}`).catch(unfinished),
+    ];
     await Promise.allSettled(days); // so that neither outlives its folder
-    rounds.push((await Promise.all(days)) as PairedDays);
+    rounds.push((await Promise.all(days)) as unknown as PairedDays);
     writeFileSync(join(logs, "counts.json"), JSON.stringify(rounds));
   } while (rounds.length < options.rounds && regressionsIn(rounds).length > 0 && rounds.at(-1)?.[1].failure === null);
   return rounds;

@@ -55,17 +55,16 @@ async function runJob(job: SideJob): Promise<unknown> {
     const result = await runDay(deployment, { baseline, tested }, stepsFileOf(job));
     await Promise.all(deployment.allNodes.map((node) => node.kill()));
     const corrupt = (
-      await Promise.all(deployment.allNodes.flatMap((node) => node.configuredDirectories).map(corruptionIn))
+      await Promise.all(deployment.startedNodes.flatMap((node) => node.configuredDirectories).map(corruptionIn))
     ).flat();
     result.counts.day = { ...result.counts.day, corrupt: corrupt.length };
     result.notes.push(...corrupt);
     return result;
   } finally {
-    for (const node of deployment.allNodes) {
-      writeFileSync(
-        join(folder(job.logs), node === deployment.standby ? "standby.log" : `node-${node.id}.log`),
-        node.output,
-      );
+    const { startedNodes, standby, restored } = deployment;
+    for (const node of startedNodes) {
+      const name = node === standby ? "standby" : node === restored ? "restored" : `node-${node.id}`;
+      writeFileSync(join(folder(job.logs), `${name}.log`), node.output);
     }
   }
 }

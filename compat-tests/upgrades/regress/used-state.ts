@@ -15,7 +15,7 @@ export const PARTITIONS = 3;
 const RECORD_BYTES = 8_192;
 const BATCH_RECORDS = 32;
 const PAYLOAD = randomBytes(RECORD_BYTES);
-const PRODUCTS = 768;
+export const PRODUCTS = 768;
 const VISITS_RETENTION_MS = 3_600_000;
 export const DRAFTS_TOPIC = "drafts";
 export const DELETE_DELAY_MS = 10_000;
@@ -133,7 +133,7 @@ export async function countKept(client: Client): Promise<Counts> {
   return {
     keptArchive: await recordsIn("archive", PARTITIONS),
     keptVisits: await recordsIn("visits", 1),
-    keptProducts: new Set(products.records.map(({ key }) => key)).size,
+    lostKeys: PRODUCTS - new Set(products.records.map(({ key }) => key)).size,
   };
 }
 

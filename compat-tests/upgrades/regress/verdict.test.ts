@@ -29,6 +29,7 @@ test("a failed baseline excuses neither a failure nor a loss", () => {
   const failed = day({}, "purge: the disk is full");
   expect(regressionsIn([[failed, failed]])).toEqual(["failed in purge: the disk is full"]);
   expect(regressionsIn([[failed, day({ lost: 1, cpu: 90 })]])).toEqual(["day: records lost with acks=all"]);
+  expect(regressionsIn([[day({ freeSpace: 100 }, "start: no leader"), day({ freeSpace: 10 })]])).toEqual([]);
 });
 
 test("a failed baseline leaves steps uncompared, and excuses no error of a client", () => {

@@ -28,12 +28,13 @@ const MEASURES = {
   unlikeFailedOver: guarantee("differences after a failover"),
   unlikeTiered: guarantee("differences in the remote tier"),
   unlikeSink: guarantee("differences in the sink's table"),
+  unlikePurge: guarantee("records kept or deleted against the purge"),
+  lostKeys: guarantee("keys lost in the compacted topic"),
   deletedEarly: guarantee("records deleted before their time"),
   corrupt: guarantee("files that verify rejects"),
   keptArchive: { label: "records kept in the purged topic", factor: 1, slack: 0, moreIsBetter: true },
   // A tenth of them is beyond the retention time, and may go on a full disk.
   keptVisits: { label: "records kept at the retention time", factor: 1.2, slack: 0, moreIsBetter: true },
-  keptProducts: { label: "keys kept in the compacted topic", factor: 1, slack: 0, moreIsBetter: true },
   lostWithAcks1: { label: "records lost with acks=1", factor: 3, slack: 5, isHarm: true },
   retained: { label: "memory retained, bytes", factor: 2, slack: 300 },
   // The same noise, divided by fewer requests.
@@ -95,6 +96,8 @@ export function compareRounds(rounds: readonly PairedDays[]): ComparedRow[] {
         const before =
           baseline.counts[step]?.[measure] ?? (definition.isGuarantee || definition.isHarm ? 0 : undefined);
         const after = candidate.counts[step]?.[measure];
+        // The least free space of a part of the day says nothing about that of a whole day.
+        if (measure === "freeSpace" && baseline.failure !== null) return [];
         if (before === undefined || after === undefined) return [];
         if (![before, after].every(Number.isFinite)) throw new Error(`Step ${step} has no valid count of ${measure}`);
         return [[before, after]];
