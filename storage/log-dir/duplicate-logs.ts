@@ -2,7 +2,7 @@
  * At startup, resolves the moves between log directories (AlterReplicaLogDirs) that a crash has interrupted. If a
  * partition has two logs, one is a prefix of the other. The longer has all acknowledged records and is used, and the
  * shorter is renamed to `-stray`. Apache Kafka instead fails to start until an operator deletes one. The log in the
- * target directory is not served while the original is corrupt or may be in an offline directory.
+ * move's target directory is not served while the original log is corrupt or may be in an offline directory.
  */
 import { assert } from "../../base/assert.ts";
 import type { Logger } from "../../base/ports.ts";
@@ -39,16 +39,18 @@ export async function resolveDuplicateLogs(directories: readonly LogDirectory[],
 }
 
 /**
- * A disk that was away can return with the log of a deleted topic of the same name. Only the metadata tells which log
- * is the current one, so both stay until the replica is opened.
+ * Whether two logs with the same partition name may belong to the same topic. A disk that was offline can return with
+ * the log of a deleted topic of that name. Only the cluster metadata tells which log is the current one, so startup
+ * keeps both until the broker opens the replica.
  */
 function isOfSameTopic({ topicId }: Pick<Log, "topicId">, other: Log | null): boolean {
   return other !== null && (topicId === null || other.topicId === null || topicId === other.topicId);
 }
 
 /**
- * Handles a move's target log that is already named `TOPIC-N`, when no original was loaded. It becomes the partition's
- * log, unless the original is corrupt or may be in an offline directory, and so may have more records.
+ * Handles the copy that an interrupted move between log directories has left, if it is already named `TOPIC-N`, and
+ * startup has not loaded the original log. The copy becomes the partition's log, unless the original is corrupt or may
+ * be in an offline directory, and so may have more records.
  */
 async function resolveLoneCopy(directory: LogDirectory, log: Log, directories: readonly LogDirectory[]): Promise<void> {
   const isCorrupt = directories.some(({ corruptLogs }) => corruptLogs.has(log.name));
@@ -61,8 +63,9 @@ async function resolveLoneCopy(directory: LogDirectory, log: Log, directories: r
 }
 
 /**
- * Gives the log that stays the high watermark and log start offset of the duplicate that is given up, if those are
- * higher. The target directory of an interrupted move may not have checkpointed them yet.
+ * Of a partition's two logs, `kept` stays in use and `strayed` is given up. Raises the high watermark and log start
+ * offset of `kept` to those of `strayed`. The target directory of an interrupted move may not have checkpointed those
+ * offsets yet.
  */
 function takeOver(kept: Log | null, strayed: Log | null): void {
   if (kept === null || strayed === null) return;
@@ -73,7 +76,8 @@ function takeOver(kept: Log | null, strayed: Log | null): void {
 /**
  * Deletes the `-future` logs of interrupted moves, because startup never resumes a move. A future log without its
  * original may have the only records left. It stays while the original may be in an offline directory. If the original
- * is corrupt or missing, it is renamed to `-stray`, so that it is not taken for the future log of a later move.
+ * is corrupt or missing, the future log is renamed to `-stray`, so that it is not taken for the future log of a later
+ * move.
  *
  * Example: orders-0 was moving from disk 1 to disk 2. Its copy on disk 2 is deleted only if disk 1 has loaded orders-0.
  */

@@ -2,7 +2,7 @@
  * The records that a log directory keeps outside its partitions' logs, such as a replica's old log during a repair, or
  * records that a follower had to truncate (ADR 78). Each such *kept log* is a directory `TOPIC-N.KIND_ID-stray`. Apache
  * Kafka opens every such directory as a log, and deletes its segments below the partition's log start offset. So the
- * files of a kept log are *hidden* from it: their names end in `.kept`.
+ * files of a kept log are *hidden* from Apache Kafka: their names end in `.kept`.
  */
 import { assert } from "../../base/assert.ts";
 import type { Disk } from "../../base/ports.ts";
@@ -24,14 +24,21 @@ import type { Log } from "../log/log.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
 import type { RepairManifest } from "./repair-manifests.ts";
 
-/** Why a `-stray` directory of saved records may be deleted. Assertions check the reason before the deletion. */
+/**
+ * Why a `-stray` directory of saved records may be deleted. Before the deletion, assertions check that the reason fits
+ * that kind of directory.
+ */
 export type Deletion =
   | { readonly why: "unconfirmed" }
-  /** The directory was to save records before a truncation, but that truncation has not taken place. */
+  /**
+   * The directory has copies of records that were about to be truncated, but the truncation has not taken place, so the
+   * log still has them.
+   */
   | { readonly why: "unfinished" }
   /**
    * The directory is a replica's old log, and the replica has fetched the records below `endOffset` again, into `log`.
-   * "copied" deletes the whole directory. "passed" deletes only the segments that end at or below that offset.
+   * The reason "copied" deletes the whole directory. The reason "passed" deletes only the segments that end at or below
+   * that offset.
    */
   | {
       readonly why: "copied" | "passed";
@@ -84,14 +91,17 @@ export class KeptLogs {
   }
 
   /**
-   * At startup: adds the suffix `.kept` to the files of saved records that lack it, as after release 0.8 or a crash.
-   * The suffix keeps Apache Kafka from deleting them.
+   * At startup: adds the suffix `.kept` to each file that lacks it in the `-stray` directories of saved records, as
+   * after release 0.8 or a crash. The suffix keeps Apache Kafka from deleting them.
    */
   async found(strays: readonly string[], wait: SpaceWait): Promise<void> {
     for (const name of strays) if (keptKindOf(name) !== undefined) await this.hide(name, wait);
   }
 
-  /** Creates an empty directory for saved records, and returns its path. The caller fsyncs it and its parent. */
+  /**
+   * Creates an empty `-stray` directory for records that are saved outside their log, and returns its path. The caller
+   * must fsync the directory and its parent.
+   */
   create(name: string): string {
     const { disk } = this.options;
     const path = this.pathOf(name);
@@ -117,7 +127,7 @@ export class KeptLogs {
 
   /**
    * Adds the suffix `.kept` to each file of a log that has just been renamed to a `-stray` directory, so that Apache
-   * Kafka would not open and delete its segments.
+   * Kafka, if it is ever started on this disk, does not open and delete the segments.
    */
   async hide(name: string, wait: SpaceWait = this.options): Promise<void> {
     const { disk } = this.options;
@@ -162,9 +172,10 @@ export class KeptLogs {
   }
 
   /**
-   * The only function that deletes saved records. For example, the segments of a replica's old log begin at 0, 100 and
-   * 200, and the replica has fetched and fsynced a new log up to 150. The reason `passed` then deletes only the first
-   * segment. The reason `copied` deletes all three, once the new log has caught up with the leader.
+   * The only function that deletes the records that are saved in `-stray` directories. For example, the segments of a
+   * replica's old log begin at 0, 100 and 200, and the replica has fetched and fsynced a new log up to 150. The reason
+   * `passed` then deletes only the first segment. The reason `copied` deletes all three, once the new log has caught up
+   * with the leader.
    */
   async delete(name: string, deletion: Deletion): Promise<void> {
     assertMayDelete(name, deletion);

@@ -60,7 +60,10 @@ export class CompactableLog {
     return this.log.keepsTombstonesFrom();
   }
 
-  /** @internal Compaction reads only the records below this offset, because a failover may still abort later ones. */
+  /**
+   * @internal Compaction reads only the records below this offset, because in a topic that is mirrored from another
+   * cluster, a failover may still abort the transactions of later records.
+   */
   get compactsBelow(): number {
     return this.log.compactsBelow();
   }
@@ -84,8 +87,8 @@ export class CompactableLog {
   }
 
   /**
-   * Rebuilds the missing entries of the transaction indexes below `upTo`. Without its entry, compaction would take an
-   * aborted record for committed, and delete the key's committed value in favour of it.
+   * Rebuilds the missing entries of the transaction indexes below `upTo`. If an aborted transaction had no entry,
+   * compaction would take its record for committed, and delete the earlier, committed value of the same key.
    */
   completeAborted(upTo: number): void | Promise<void> {
     const steps = this.log.completeAborted(this.log.logStartOffset(), upTo);
@@ -129,7 +132,7 @@ export class CompactableLog {
     return { lastDataOffset: entry.last?.lastOffset ?? -1, producerEpoch: entry.producerEpoch };
   }
 
-  /** Creates an empty segment with the suffix `.cleaned`, to be filled with the records that are kept. */
+  /** Creates an empty segment with the suffix `.cleaned`, to be filled with the records that compaction keeps. */
   openCleaned(baseOffset: number): Segment {
     const segment = this.log.store.openFresh(baseOffset, CLEANED_SUFFIX);
     segment.activate(false);
@@ -138,7 +141,8 @@ export class CompactableLog {
 
   /** Deletes the files of `output`, a newly written `.cleaned` segment, when it will not replace the old segments. */
   discard(output: Segment): void {
-    // A segment that is no longer named `.cleaned` is already replacing the old ones, and startup completes that.
+    // A segment that is no longer named `.cleaned` is already replacing the old segments, so it must stay. The next
+    // startup completes the replacement.
     if (!output.file.path.endsWith(CLEANED_SUFFIX)) return;
     try {
       output.unlink();

@@ -35,13 +35,19 @@ export class LocalLog {
   readonly commit: GroupCommit;
   readonly flushes: FlushRules;
   logStartOffset: number;
-  /** A lower bound for the log start offset after a crash. It lags `logStartOffset` until that is checkpointed. */
+  /**
+   * The lowest log start offset that a restart after a crash can find. It lags `logStartOffset` until that is
+   * checkpointed.
+   */
   durableLogStartOffset: number;
   logEndOffset: number;
   highWatermark: number;
   truncating = false;
   truncationCount = 0;
-  /** The first segment is being split in two to free its deleted records, so retention must delete no segment now. */
+  /**
+   * The first segment is being split in two, to free the disk space of its records below the log start offset. So
+   * retention must delete no segment now.
+   */
   isSplitting = false;
   /** The size of the segments that were deleted since startup. */
   deletedBytes = 0;
@@ -78,7 +84,8 @@ export class LocalLog {
   }
 
   /**
-   * Retention deletes no record from this offset on. It is the high watermark, unless the replica needs earlier ones.
+   * Retention deletes no record from this offset on. It is the high watermark, but may be lower in a topic that is
+   * mirrored from another cluster, which keeps the records that its source still has.
    */
   get retainedFrom(): number {
     return Math.min(this.highWatermark, Math.max(this.logStartOffset, this.health.owner?.retainsFrom?.() ?? Infinity));
@@ -93,7 +100,7 @@ export class LocalLog {
   /**
    * Raises the log start offset, which hides the records below `offset` from readers. Only committed records can be
    * hidden: with a high watermark of 100, offset 80 is accepted, and offset 120 is an error. Returns false if the log
-   * starts there or later already.
+   * already starts at `offset` or later.
    */
   advanceLogStart(offset: number, reason: LogStartReason): boolean {
     this.health.ensureUsable();
@@ -165,7 +172,7 @@ export class LocalLog {
       const found = deletable(this, rule, countMax);
       if (found.length === this.segments.count) unlessDiskFull(() => this.rollAt(this.logEndOffset));
       // One segment file must remain, because startup derives the log end offset from it. On a full disk the new active
-      // segment may have no file yet, and the segment before it then stays too.
+      // segment may have no file yet, and the segment before it is then not deleted either.
       found.splice(Math.max(0, this.segments.count - (this.segments.active.file.isMissing ? 2 : 1)));
       if (found.length === 0) return 0;
       const next = this.segments.at(found.length) as Segment;
@@ -206,7 +213,10 @@ export class LocalLog {
   }
 }
 
-/** How the broker's log messages name each reason for a deletion, in Apache Kafka's wording where it has one. */
+/**
+ * How the broker's log messages name each reason for a deletion, in Apache Kafka's wording where Apache has the same
+ * reason.
+ */
 const reasonText: Readonly<Record<LogStartReason, string>> = {
   "retention time": "log retention time breach",
   "retention size": "log retention size breach",

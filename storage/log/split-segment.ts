@@ -1,11 +1,12 @@
 /**
- * Frees the space of deleted records in a log's first segment, whose later records must stay. Those are copied into a
- * new segment, and the old one is deleted. If the disk has no room for all of them, they are copied in *pieces* from
- * the end. Each piece becomes a segment, and the old file is truncated after each. So 10 MB of free space are enough to
- * keep 100 MB of a segment.
+ * Frees the space of deleted records in a log's first segment, whose later records must stay. Those later records are
+ * copied into a new segment, and the old one is deleted. If the disk has no room for all of them, they are copied in
+ * *pieces* from the end. Each piece becomes a segment, and the old file is truncated after each piece. So 10 MB of free
+ * space are enough to keep 100 MB of a segment.
  *
  * A piece is written as `.cleaned` and renamed to `.swap`, as in compaction. It keeps that name until the removal of
- * its batches from the old segment is fsynced. After a crash in between, `finishSplit` removes them at startup.
+ * its batches from the old segment is fsynced. After a crash in between, `finishSplit` removes those batches from the
+ * old segment at startup.
  */
 import { assert } from "../../base/assert.ts";
 import { sleep } from "../../base/sleep.ts";
@@ -25,7 +26,7 @@ const COPY_BYTES = 256 << 10;
 const READERS_POLL_MS = 5;
 const READERS_WAIT_MS = 2_000;
 
-/** The segments for which the warning about too little free space has been logged, so that it is logged only once. */
+/** The segments that could not be split for lack of free disk space. The warning about that is logged once for each. */
 const reported = new WeakSet<Segment>();
 
 /** The byte position of the batch that has the offset, or the segment's size if the segment ends before that offset. */
@@ -51,13 +52,19 @@ export function offsetAtPosition(segment: Segment, position: number): number {
 export interface NewLogStart {
   readonly offset: number;
   readonly reason: LogStartReason;
-  /** Whether the records may still be deleted. It is called again just before the deletion, as copying takes time. */
+  /**
+   * Whether the records may still be deleted. A split calls it again just before it deletes them, because copying the
+   * segment's other records takes time.
+   */
   readonly isStillAllowed?: () => boolean;
 }
 
 /** The free disk space that a segment split may use. The split copies the records that stay in pieces that fit. */
 export interface SplitSpace {
-  /** An earlier attempt to split has freed no disk space, so this one copies smaller pieces than would fit. */
+  /**
+   * An earlier attempt to split has freed no disk space, so this attempt copies fewer bytes at a time than the free
+   * space allows.
+   */
   readonly isRetry?: boolean;
   pieceBytesMax(): number;
   /**
@@ -85,16 +92,16 @@ export class SegmentSplit {
   }
 
   /**
-   * Copies the records that stay into new segments, piece by piece from the end. The log start offset advances only
-   * with the last piece, so a split that stops early has deleted no record.
+   * Copies the first segment's records that must stay into new segments, piece by piece from that segment's end. The
+   * log start offset advances only with the last piece, so a split that stops early has deleted no record.
    *
-   * @throws CompactionStopped, KafkaError, DiskError. The log is then valid, and a later run goes on from there.
+   * @throws CompactionStopped, KafkaError, DiskError. The log is still valid then, and a later run continues the split.
    */
   async run(space: SplitSpace): Promise<void> {
     const { log, segment } = this;
     if (segment.grows) log.roll();
-    // The fsync makes this log's entries in the write-ahead journal obsolete. They refer to byte positions in the old
-    // file, so recovery must not replay them after the split.
+    // The fsync makes this log's entries in the write-ahead journal obsolete. They refer to byte positions in the
+    // segment that is about to be split, so recovery must not replay them after the split.
     await log.sync();
     this.ensureCurrent();
     await log.compaction.completeAborted(log.compaction.endOffsetOf(segment));
@@ -130,8 +137,8 @@ export class SegmentSplit {
     try {
       await this.copy(position, piece);
       copied?.();
-      // Unsent fetch responses must first release the old file. Otherwise a consumer that does not read its response
-      // would keep that file's space in use for as long as its connection lasts.
+      // Waits until no unsent fetch response refers to the old segment's file. Otherwise a consumer that does not read
+      // its response would keep that file's space in use for as long as its connection lasts.
       await segment.releaseOfCurrentViews();
       this.ensureCurrent();
       if (!isLast && !(await detachPage(disk, segment, position)) && segment.sent !== null)
@@ -140,7 +147,7 @@ export class SegmentSplit {
       this.ensureCurrent();
       piece.rename((name) => name.slice(0, -CLEANED_SUFFIX.length) + SWAP_SUFFIX);
       await disk.syncDirectory(path);
-      // The split waits for the reads that are using the old file, because they rely on its current size.
+      // The split waits for the running reads of the old segment's file, because they rely on its current size.
       for (let waitedMs = 0; segment.file.pins > 0; waitedMs += READERS_POLL_MS) {
         if (waitedMs >= READERS_WAIT_MS || this.isStopped()) throw new CompactionStopped("the segment is being read");
         await sleep(clock, READERS_POLL_MS);
@@ -191,11 +198,11 @@ export class SegmentSplit {
       this.ensureCurrent();
     }
     assert(piece.sizeBytes === segment.sizeBytes - from, "a piece has all batches up to the segment's end");
-    // This call only validates the segment's transaction index, before its entries are copied.
+    // The result is not used: the call validates the segment's transaction index, before its entries are copied.
     if (segment.aborted.isWritten) log.abortedTransactions(piece.baseOffset, context.endOffset);
     for (const aborted of segment.aborted.all()) {
       // An Apache Kafka follower may have recorded a last stable offset beyond the abort marker. That is valid only
-      // while the entries stay in one segment, so it is capped here.
+      // while the transaction index entries stay in one segment, so the offset is capped at the one after the marker.
       const lastStableOffset = Math.min(aborted.lastStableOffset, aborted.lastOffset + 1);
       if (aborted.lastOffset >= piece.baseOffset) piece.aborted.append({ ...aborted, lastStableOffset });
     }

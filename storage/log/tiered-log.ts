@@ -1,6 +1,6 @@
 /**
- * What tiered storage needs of a log: the files of its closed segments, their deletion after the upload, and a restart
- * above records that exist only in the remote tier.
+ * What tiered storage needs of a log: the files of its closed segments, their deletion after the upload, and a way to
+ * empty the local log and continue it after records that only the remote tier has.
  */
 import { inSlices } from "../../base/slices.ts";
 import { KafkaError } from "../../protocol/errors.ts";
@@ -36,13 +36,17 @@ export class TieredLog {
     return (this.local.options.settings.tiering ?? "off") !== "off";
   }
 
-  /** A counter that rises whenever a truncation begins. By comparing it, an upload notices that the log has changed. */
+  /**
+   * A counter that rises whenever a truncation begins. An upload to tiered storage compares it with its earlier value,
+   * to notice that the log has changed.
+   */
   get truncationCount(): number {
     return this.local.truncationCount;
   }
 
   /**
-   * The segment that has the offset, or the first one if the offset is below all. Null if that is the active segment.
+   * The segment that has the offset, or the first segment if the offset is below all segments. Null if the result would
+   * be the active segment.
    */
   closedSegmentAt(offset: number): ClosedSegment | null {
     const { segments, health } = this.local;
@@ -135,8 +139,8 @@ export class TieredLog {
   }
 
   /**
-   * Frees that many bytes by deleting the oldest local segments, even if local retention would keep them. It deletes
-   * only uploaded segments, that is, those below `copiedEndOffset`.
+   * Frees `bytes` of disk space by deleting the oldest local segments, even if local retention would keep them. It
+   * deletes only uploaded segments, that is, those below `copiedEndOffset`.
    */
   evict(bytes: number, copiedEndOffset: number): void {
     if (!this.local.truncating) this.deleteLocalCopies(oldestBytes(bytes), copiedEndOffset);

@@ -41,7 +41,7 @@ export async function truncateTo(log: LocalLog, offset: number): Promise<boolean
     epochs.truncateFromEnd(end);
     await rebuildProducerState(log, end);
     // The rebuilt producer state treats every transaction as not yet replicated, which holds back the last stable
-    // offset. Setting the high watermark again tells it which ones are replicated.
+    // offset. Setting the high watermark again tells the producer state which transactions are replicated.
     log.updateHighWatermark(log.highWatermark);
   });
   return true;
@@ -81,7 +81,8 @@ export interface LogHistory {
 /**
  * Empties the log, and restarts it at `history.endOffset`, above records that only tiered storage has. The leader
  * epochs and producer state of those records are fsynced before the new segment is created. After a crash in between,
- * the log is empty at its log start offset, and recovery drops both because they lie beyond the log end.
+ * the log is empty at its log start offset, and recovery drops those epochs and that producer state, because they lie
+ * beyond the log end.
  */
 export async function startAfterHistory(log: LocalLog, history: LogHistory): Promise<void> {
   const { logStartOffset, endOffset, producerSnapshot } = history;
@@ -121,14 +122,15 @@ async function truncate(log: LocalLog, offset: number, change: () => Promise<voi
   log.truncationCount++;
   try {
     commit.truncationBegins(offset);
-    // The high watermark is lowered first, so that the checkpoint written during the truncation does not have one above
-    // the new log end.
+    // The high watermark is lowered first, so that the checkpoint written during the truncation has no high watermark
+    // above the new log end.
     log.highWatermark = Math.min(log.highWatermark, offset);
     if (log.options.rounds !== undefined) await commit.leaveJournal();
     await (log.options.truncation?.(offset, change, (work) => commit.withSpace(work)) ?? change());
     assert(log.highWatermark <= log.logEndOffset, "no truncated record counts as committed");
     commit.truncationEnds();
-    // The log is marked as dirty again, because an fsync that began during the truncation may not cover all of it.
+    // The log is marked as needing an fsync again, because one that began during the truncation may have missed some of
+    // the truncation's writes.
     commit.note();
     await commit.sync();
   } catch (error) {

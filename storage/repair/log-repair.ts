@@ -3,8 +3,8 @@
  * for each: the batches that should be there, from other replicas or other sources. `plan` and `apply` write the
  * segment again with the patches. `refresh` rebuilds the producer state once no corrupt segment is left.
  *
- * The new segment is swapped in as in compaction, so a crash leaves either the corrupt segment, which is found again,
- * or the repaired one. A step throws CompactionStopped if the log is truncated or closed meanwhile.
+ * The new segment is swapped in as in compaction, so a crash leaves either the repaired segment, or the corrupt one,
+ * whose corruption is then detected again. A step throws CompactionStopped if the log is truncated or closed meanwhile.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -70,16 +70,16 @@ export class LogRepair {
   }
 
   /**
-   * The offset ranges that this replacement for corrupt bytes still lacks, because no replica could supply them. Ranges
-   * below the log start offset are left out, since their records are deleted anyway.
+   * The offset ranges that a patch (the batches that are to replace a segment's corrupt bytes) lacks, because no
+   * replica could supply them. Ranges below the log start offset are left out, since their records are deleted anyway.
    */
   lossesOf({ pieces }: Patch): Hole[] {
     return pieces.filter(isHole).filter(({ endOffset }) => endOffset > this.log.logStartOffset);
   }
 
   /**
-   * Whether this replacement for corrupt bytes loses no record, and cannot bring back a deleted key or an aborted
-   * record. Only then may it be applied without an operator's consent.
+   * Whether the patch (the batches that are to replace a segment's corrupt bytes) loses no record, and cannot bring
+   * back a deleted key or an aborted record. Only then may it be applied without an operator's consent.
    */
   isHarmless(patch: Patch): boolean {
     return !patch.mayRevive && this.lossesOf(patch).length === 0;
@@ -97,7 +97,7 @@ export class LogRepair {
    * may bring a deleted one back, the corrupt bytes are saved in a file. Resolves with the paths of those files.
    *
    * Example: the batch with the offsets 40 to 49 is corrupt. If another replica has supplied it, the new segment has
-   * all records. If none has, the new segment has a gap from 40 to 49, which only `mayDrop` allows.
+   * all records. If none has, the new segment has a gap from 40 to 49, which is allowed only if `mayDrop` is true.
    */
   apply(plan: SegmentPlan, mayDrop = true): Promise<string[]> {
     const { log, directory } = this;
@@ -132,9 +132,9 @@ export class LogRepair {
   }
 
   /**
-   * Before the repaired segment replaces the corrupt one, stores what must survive a crash with it: the log start
-   * offset, the need to compact it again, and the need to rebuild the producer state. None of that does harm if the
-   * segment is not replaced after all.
+   * Before the repaired segment replaces the corrupt one, stores what a restart after a crash must know about it: the
+   * log start offset, the need to compact the segment again, and the need to rebuild the producer state. None of that
+   * does harm if the segment is not replaced after all.
    */
   private async prepareSwap({ segment, patches, markers }: SegmentPlan): Promise<void> {
     const { log } = this;
@@ -143,7 +143,8 @@ export class LogRepair {
     if (hasHoles) await log.persistLogStart();
     if (patches.some(({ isExact }) => !isExact)) await this.markDirty(segment);
     // The replacement batches may belong to a transaction that the producer state and the transaction indexes have
-    // never seen. A later segment may abort it, so its outcome counts as unknown until both are rebuilt.
+    // never seen. Its ABORT marker may be in a later segment, so its outcome counts as unknown until the state and the
+    // indexes are rebuilt.
     const isStale = segment.baseOffset >= (damage.mark?.staleFrom ?? Infinity) || (segment.wasReplayed && !hasHoles);
     const unseen = patches.find(({ isExact, pieces }) => (isStale || !isExact) && pieces.some(isTransactional));
     if (!isStale && unseen === undefined && !markers.some(({ outcome }) => outcome === "unknown")) return;
@@ -162,8 +163,9 @@ export class LogRepair {
   private async markDirty({ baseOffset }: Segment): Promise<void> {
     const { cleaner } = this.directory;
     const { name, compaction } = this.log;
-    // Startup may only have inferred from the cleaner's checkpoint up to where tombstones were removed. That offset is
-    // written to its own file now, because the checkpoint is about to be lowered.
+    // The offset up to which compaction has removed tombstones may not be stored yet, if startup has only inferred it
+    // from the log cleaner's checkpoint. It is written to its own file now, because the checkpoint is about to be
+    // lowered.
     if (compaction.lastExpiredOffset >= 0 || compaction.marks.current.source !== null)
       await compaction.marks.store({ source: null });
     await cleaner.truncated(name, baseOffset);
@@ -177,8 +179,8 @@ export class LogRepair {
   }
 
   /**
-   * Runs `work` as if it were a compaction of this log. So the log cleaner keeps off the log, and a truncation or a
-   * deletion of the log stops `work` and waits for its end.
+   * Runs `work` as if it were a compaction of this log. So the log cleaner does not compact the log meanwhile, and a
+   * truncation or a deletion of the log stops `work` and waits for its end.
    */
   private async alone<Result>(segment: Segment, work: (pass: SegmentPass) => Promise<Result>): Promise<Result> {
     const { cleaner } = this.directory;

@@ -1,4 +1,7 @@
-/** Applies retention to a tiered partition as a whole, and deletes its obsolete remote segments. The leader runs it. */
+/**
+ * On a tiered partition's leader, applies retention to the local and remote segments together, and deletes the obsolete
+ * remote segments.
+ */
 
 import { assert } from "../../../base/assert.ts";
 import { expiryTimeMs } from "../../../base/expiry-time.ts";
@@ -13,9 +16,9 @@ import { type RemoteSegment, states } from "./segment.ts";
 const CONFIRMATION_POLL_MS = 100;
 
 /**
- * Advances the log start offset over the remote segments that exceed `retention.bytes` or `retention.ms`. If both tiers
- * together have 350 MB, and the limit is 200 MB, one segment of 100 MB expires. A second would leave less than the
- * limit.
+ * Advances the log start offset over the remote segments that exceed `retention.bytes` or `retention.ms`. If the local
+ * and remote tiers together have 350 MB, and `retention.bytes` is 200 MB, one segment of 100 MB expires. A second one
+ * stays, because less than 200 MB would remain.
  */
 export function applyTotalRetention({ config, clock }: TierContext, remote: RemoteLog): void {
   const { log, rules, topic } = remote.replica;
@@ -42,7 +45,7 @@ export function applyTotalRetention({ config, clock }: TierContext, remote: Remo
 
 /**
  * The remote segments that may be deleted, such as those below the log start offset. An unfinished upload may belong to
- * a newer leader, and may finish at any moment. So it counts only once finished uploads cover its records.
+ * a newer leader, and may finish at any moment. So it may be deleted only once finished uploads cover its records.
  */
 function obsoleteSegments({ config }: TierContext, remote: RemoteLog): RemoteSegment[] {
   const { log, topic } = remote.replica;
@@ -70,7 +73,7 @@ export async function deleteObsolete(context: TierContext, remote: RemoteLog): P
   assert(!wasEnabled || !obsolete.some(isRead), "no reader can reach a deleted remote segment");
   if (obsolete.length === 0 || !(await confirmLeadership(context, replica))) return;
   // The deletion stops if `remote.storage.enable` changes meanwhile. Once tiering is on again, the replicas delete
-  // their local copies of the remote segments that remain, so those may be the only copies.
+  // their local copies of the remote segments that remain, so those remote segments may be the only copies.
   const count = await deleteSegments(context, obsolete, () => replica.log.tiered.isEnabled === wasEnabled);
   if (count > 0) context.logger.info(`${replica.name}: Deleted ${count} remote segments`);
 }

@@ -13,15 +13,22 @@ import { type ReclaimEffort, unlessLogFails } from "../../../storage/log-dir/rec
 import type { SpaceHost } from "./host.ts";
 
 /**
- * A consumer group's offsets may be reset while segments are being split. So once some space has been freed, no further
- * split begins if the first one began more than this long ago.
+ * How long the consumer groups' offsets are trusted while segments are split to delete their consumed records. A group
+ * may be reset meanwhile, and need those records again. So once some space has been freed, no split begins later than
+ * this after the first split began.
  */
 const OFFSETS_VALID_MS = 1_000;
 
-/** A log whose topic allows the broker to delete consumed records early, when its logs exceed their disk budget. */
+/**
+ * A log whose topic allows the broker to delete consumed records before their retention ends, when the broker's logs
+ * exceed their disk budget (a limit on their total size).
+ */
 export interface ReadLogPrefix {
   readonly log: Log;
-  /** Every consumer has read the records below this offset. It decreases if a consumer begins to fetch earlier ones. */
+  /**
+   * Every consumer has read the records below this offset. The offset decreases if a consumer begins to fetch earlier
+   * records.
+   */
   readonly readOffset: () => number;
   readonly minAgeMs: number;
 }
@@ -29,7 +36,7 @@ export interface ReadLogPrefix {
 /**
  * Deletes the oldest segments that all consumers have read, until `wantedBytes` are freed. If that is not enough, it
  * splits partly read segments: it copies their unread records to a new segment, and deletes the old one. `splitEffort`
- * says how much copying that is worth, and null allows none.
+ * limits how many bytes a split may copy for each byte that it frees. If it returns null, no segment is split.
  *
  * Example: the segments of a log begin at 0, 100 and 200, and its slowest reader is at offset 150. The first segment is
  * deleted. A split then removes the offsets 100 to 149 from the second. Everything from 150 on stays.

@@ -1,9 +1,9 @@
 /**
  * Moves a log to another log directory of this broker (AlterReplicaLogDirs, KIP-113). A future log in
- * `TOPIC-N.UUID-future` copies nearly all records, and the controller records the new directory (KIP-858). Then the
- * future log is renamed to `TOPIC-N`, catches up, and replaces the current log within one event loop turn. Meanwhile
- * the broker has two logs with that name. After a crash, startup keeps the longer one, which has all acknowledged
- * records.
+ * `TOPIC-N.UUID-future` copies nearly all records, and the controller stores the new directory in the metadata
+ * (KIP-858). Then the future log is renamed to `TOPIC-N`, catches up, and replaces the current log within one event
+ * loop turn. Between the rename and the replacement, the broker has two logs named `TOPIC-N`. After a crash, startup
+ * keeps the longer one, which has all acknowledged records.
  */
 
 import { assert } from "../../../../base/assert.ts";
@@ -21,7 +21,10 @@ import type { Replica } from "../replica.ts";
 import type { ReplicationQuota } from "../replication-quota.ts";
 
 const SLICE_BYTES = 1 << 20;
-/** The future log may lag by this many bytes when it replaces the current log. They are then copied synchronously. */
+/**
+ * The future log may lag by this many bytes when it is about to replace the current log. Those last bytes are copied
+ * synchronously.
+ */
 const LAST_SLICE_BYTES = 1 << 20;
 /** The future log is fsynced after this many bytes, to limit dirty pages. */
 const SYNC_BYTES = 32 << 20;
@@ -37,7 +40,9 @@ export interface LogMoveOptions {
   /** Stops the replica fetcher from appending to this log or truncating it, until `resume` is called. */
   readonly pause: () => Promise<void>;
   readonly resume: () => void;
-  /** `replica.alter.log.dirs.io.max.bytes.per.second`, for all moves of the node together. */
+  /**
+   * `replica.alter.log.dirs.io.max.bytes.per.second`, for all of the broker's moves between log directories together.
+   */
   readonly quota: ReplicationQuota;
   /** Called when the future log has been created in the target directory, before any record is copied into it. */
   readonly logOpened?: ((log: Log) => void) | undefined;
@@ -51,7 +56,10 @@ export class LogMove {
   private stopped = false;
   private readonly cancelled = Promise.withResolvers<never>();
   private copy: Log | null = null;
-  /** Set just before the controller is asked to assign the replica to the target directory, which it may then do. */
+  /**
+   * Set just before the controller is asked to assign the replica to the target directory. From then on, the metadata
+   * may have that assignment.
+   */
   private assigning = false;
 
   constructor(options: LogMoveOptions) {
@@ -61,7 +69,10 @@ export class LogMove {
     this.target = options.target;
   }
 
-  /** The log directory that this broker reports to the controller for the replica: the source, and later the target. */
+  /**
+   * The log directory that this broker reports to the controller for the replica: the move's source, and its target
+   * once the future log has nearly caught up.
+   */
   get directory(): LogDirectory {
     return this.assigning ? this.options.target : this.options.source;
   }
@@ -129,10 +140,10 @@ export class LogMove {
     this.copy = copy;
     await this.options.pause();
     try {
-      // The offsets up to which tombstones have been removed are copied again, because the fetcher may have raised them
-      // before it was paused.
+      // A log stores the offsets up to which compaction has removed tombstones. They are copied to the future log once
+      // more, because the replica fetcher may have raised them before it was paused.
       await inheritMarks(copy, replica.log);
-      // This last part is not throttled, because the partition's replication is paused until it ends.
+      // Copying the last records is not throttled, because the partition's replication is paused meanwhile.
       await this.catchUp(copy, false);
       this.swap(copy);
     } finally {
@@ -178,8 +189,9 @@ export class LogMove {
   }
 
   /**
-   * Restarts the future log (`copy`) if retention has deleted the records that it needs next. If it ends at 100, and
-   * the current log now starts at 300, it is emptied, and continues with the batch that has offset 300.
+   * Restarts the future log (`copy`) if retention has deleted the records that it needs next. If the future log ends at
+   * 100, and the current log now starts at 300, the future log is emptied, and continues with the batch that has offset
+   * 300.
    */
   private async restartIfBehindLogStart(copy: Log): Promise<boolean> {
     const { log } = this.options.replica;
@@ -196,8 +208,9 @@ export class LogMove {
   }
 
   /**
-   * Replaces the current log by the future log (`copy`). If that ends at 990 and the current log at 1,000, it first
-   * copies those ten records. It is synchronous, so that nothing is appended to either log meanwhile.
+   * Replaces the current log by the future log (`copy`). If the future log ends at 990 and the current log at 1,000,
+   * the ten missing records are copied first. This method is synchronous, so that nothing is appended to either log
+   * meanwhile.
    */
   private swap(copy: Log): void {
     const { replica, source, target } = this.options;
@@ -254,8 +267,7 @@ function wholeBatchesOf(log: Log, offset: number): Uint8Array {
 }
 
 /**
- * The base offset of the first batch, which is below the log start offset if the log starts inside that batch.
- * Otherwise, and for an empty log, the log start offset.
+ * The log start offset, or, if that offset lies inside a batch, the base offset of that batch.
  */
 function firstOffsetOf(log: Log): number {
   const bytes = wholeBatchesOf(log, log.logStartOffset);

@@ -28,7 +28,10 @@ import {
  * leader that has not learned of its election yet.
  */
 export const BACKOFF_MIN_MS = 20;
-/** A partition's fetch error is logged as a warning after this many in a row. They take some seconds together. */
+/**
+ * A partition's fetch error is logged as a warning after this many failed fetches in a row, which with their backoffs
+ * take some seconds.
+ */
 const WARN_AFTER_FAILURES = 10;
 /** The shortest time between two warnings of one fetcher, however many partitions fail. */
 const WARN_EVERY_MS = 60_000;
@@ -53,7 +56,7 @@ export class FollowerLogs {
     this.host = host;
   }
 
-  /** Truncates or fsyncs the partition's log, if that is needed before its first fetch from this leader. */
+  /** Truncates or fsyncs the partition's log, if that is needed before the follower's first fetch from this leader. */
   prepare(followed: FetchState): void {
     const { log } = followed.replica;
     // A log without leader epochs cannot be compared with the leader's, so it is truncated to the high watermark.
@@ -64,8 +67,8 @@ export class FollowerLogs {
 
   /**
    * Whether the follower may fetch from its log end offset. The leader takes a fetch offset as an acknowledgement that
-   * all earlier records are durable. If they are not, this starts an fsync, and the partition is not fetched until that
-   * has ended.
+   * all earlier records are durable. If they are not durable yet, this method starts an fsync, and the partition is not
+   * fetched until the fsync has ended.
    */
   ensureDurable(followed: FetchState): boolean {
     const { replica } = followed;
@@ -122,13 +125,13 @@ export class FollowerLogs {
         appendFetched(log, records, leaderEpoch, logStartOffset, replica.flushesBeforeAck);
       }
     } catch (cause) {
-      // The append has failed for lack of disk space. The follower still adopts the leader's log start offset, because
-      // that lets it delete segments and so free space.
+      // If the append has failed for lack of disk space, the follower still adopts the leader's log start offset,
+      // because that lets it delete segments and so free space.
       if (cause instanceof KafkaError && cause.error === "KAFKA_STORAGE_ERROR") {
         replica.onLeaderFetchResponse(highWatermark, logStartOffset);
       }
       if (!(cause instanceof BeginsEarlier)) throw cause;
-      // The leader's first batch begins below this log's end. For example, this log is empty at offset 45, where the
+      // The first fetched batch begins below this log's end. For example, this log is empty at offset 45, where the
       // leader's log starts, but the batch has 40 to 49. This log then restarts at 40. The batch is appended now,
       // because the leader would reject a fetch at 40.
       const kept = new Uint8Array(records as Uint8Array);
@@ -151,13 +154,14 @@ export class FollowerLogs {
 
   /**
    * Called when the leader's log is corrupt at the fetch offset. A replica that is fetching its whole log again still
-   * has its old log, and appends the batch from there if it can. The leader validates that batch's leader epoch at the
-   * next fetch. Returns whether the old log has the batch.
+   * has its old log, and appends the batch at that offset from the old log if it can. The leader validates that batch's
+   * leader epoch at the next fetch. Returns whether the old log has the batch.
    */
   private appendFormerBatch(followed: FetchState): boolean {
     const { replica, failures } = followed;
-    // The follower retries first. After one failed read, the leader serves the valid batches before the corrupt one. If
-    // the ISR has other replicas, the follower retries longer, because one of them may become the leader.
+    // The follower fetches again before it uses its old log, because after one failed read, the leader serves the valid
+    // batches that precede the corrupt one. If the ISR has other replicas, the follower retries longer, because one of
+    // them may become the leader.
     if (failures < (replica.role.isr.length > 1 ? WARN_AFTER_FAILURES : 1)) return false;
     const bytes = replica.repairs?.formerBatch(replica) ?? null;
     if (bytes !== null) this.changeLog(followed, prepareFormerBatch(this.leaderOf(followed), bytes));
@@ -165,8 +169,9 @@ export class FollowerLogs {
   }
 
   /**
-   * For a replica that is fetching its whole log again: tells its repair when the log is complete. It must reach the
-   * leader's log end offset, because a new leader's high watermark may be below what is committed.
+   * If the replica is fetching its whole log again for a repair, tells the repair when the new log is complete. The new
+   * log must reach the leader's log end offset, not only its high watermark, because a new leader's high watermark may
+   * be below what is committed.
    */
   private checkCopy(followed: FetchState): void {
     const { replica, leaderEndOffset } = followed;
@@ -182,8 +187,8 @@ export class FollowerLogs {
   }
 
   /**
-   * Leaves the partition out of fetch requests until its appended records are durable. The log then calls back
-   * `committed`, which saves a promise for each partition and fetch.
+   * Leaves the partition out of fetch requests until its appended records are durable. The log then calls the method
+   * `committed`. A callback avoids allocating a promise for each partition and fetch.
    */
   private commit(followed: FetchState): void {
     this.busy.add(followed);
@@ -222,7 +227,8 @@ export class FollowerLogs {
   }
 
   /**
-   * Runs the truncation. If the records from `offset` on may be committed, it first saves them in a `-stray` directory.
+   * Runs `truncate`, which removes the follower's records from `offset` on. If those records may be committed, it first
+   * saves them in a `-stray` directory.
    *
    * Example: the follower is in the ISR, its log ends at 100, and its high watermark is 90. After a clean election, a
    * truncation to 95 saves nothing. A truncation to 80, as after an unclean election, first saves the offsets 80 to 99.
@@ -247,7 +253,8 @@ export class FollowerLogs {
 
   /**
    * Waits for `prepared`, which may query the leader, and then runs the log change that it resolves with. The partition
-   * is not fetched meanwhile. If the replica gets a new role, that waits for a running change, but not for `prepared`.
+   * is not fetched meanwhile. A change of the partition's leader waits for a log change that is already running, but
+   * not for `prepared`.
    */
   private changeLog(followed: FetchState, prepared: Promise<Reset>): void {
     this.busy.add(followed);

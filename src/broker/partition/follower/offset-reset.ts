@@ -19,13 +19,16 @@ export interface FollowedLeader {
   readonly leaderEpoch: number;
 }
 
-/** Truncates or otherwise changes the follower's log. The fetcher calls it only if the leader is still the same. */
+/**
+ * Truncates or otherwise changes the follower's log. The replica fetcher calls it only if the partition's leader has
+ * not changed since this function was created.
+ */
 export type Reset = () => Promise<unknown>;
 
 /**
  * Handles OFFSET_OUT_OF_RANGE: asks the leader for its offsets, and returns the change to make to the follower's log.
- * Say that log ends at 100. If the leader's ends at 80, as after an unclean election, the follower truncates to 80. If
- * the leader's starts at 300, the follower empties its log, and continues at 300.
+ * Say that log ends at 100. If the leader's log ends at 80, as after an unclean election, the follower truncates to 80.
+ * If the leader's log starts at 300, the follower empties its log, and continues at 300.
  */
 export async function resetToLeaderRange(
   leader: FollowedLeader,
@@ -49,8 +52,8 @@ export async function resetToLeaderRange(
     };
   }
   const leaderStart = await leaderOffset(leader, "earliest");
-  // The follower's log end offset is within the leader's log after all, so the leader's error came from an election or
-  // a restart. Throwing makes the fetcher back off and fetch again.
+  // The follower's log end offset is within the leader's log after all, so the leader's OFFSET_OUT_OF_RANGE came from
+  // an election or a restart. Throwing makes the fetcher back off and fetch again.
   if (leaderStart <= log.logEndOffset) throw new KafkaError("OFFSET_OUT_OF_RANGE");
   return () => {
     assert(log.logEndOffset < leaderStart, "the leader has deleted every record of this log");
@@ -66,8 +69,8 @@ export async function resetAfterRemoteTier(leader: FollowedLeader): Promise<Rese
   if (tier === null) throw new Error("the leader has moved records to tiered storage, which is not enabled here");
   const localStart = await leaderOffset(leader, "earliestLocal");
   const logStartOffset = await leaderOffset(leader, "earliest");
-  // The leader's log has changed since its error, for example by retention, so there are no remote records to skip.
-  // Throwing makes the fetcher back off and fetch again.
+  // The leader's log has changed since it returned OFFSET_MOVED_TO_TIERED_STORAGE, for example by retention, so the
+  // follower has no remote records to skip. Throwing makes the fetcher back off and fetch again.
   if (localStart <= Math.max(logStartOffset, replica.logEndOffset)) throw new KafkaError("OFFSET_OUT_OF_RANGE");
   const history = await tier.historyAt(replica, localStart - 1, (epoch, offset) => isInEpoch(leader, epoch, offset));
   return () => {

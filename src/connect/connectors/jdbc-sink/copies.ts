@@ -1,7 +1,8 @@
 /**
  * Tracks each *copy*: a target table that the JDBC sink keeps equal to a change capture source's table. It turns
  * records into events for the state machine in `copy-machine.ts`, and stores the resulting states in the database. A
- * task plans a batch's writes with its cached states, and checks in the write transaction that they are unchanged.
+ * task plans a batch's writes with the table states in its cache, and checks in the write transaction that the stored
+ * states are still the same.
  */
 
 import { printable } from "../../../common/runtime/object-store/s3-errors.ts";
@@ -48,13 +49,16 @@ const CACHED_COPIES_MAX = 10_000;
 const PUBLISH_RETRY_MS = 5_000;
 
 const GRANT_STEP = "Grant the sink's user CREATE, restart the task";
-/** The placeholder for the topic in the status's advice, for a table of which this task has seen no record. */
+/**
+ * The task's status advises `odradek reread TOPIC` for an incomplete table. The word "TOPIC" stays in that advice if
+ * this task has seen no record of the table, and so does not know its topic.
+ */
 const UNKNOWN_TOPICS: CopyTopics = { topic: "", sourceTopic: "TOPIC" };
 const UNTRACKED = "The sink's user may not create its table of states, so a snapshot removes no rows";
 
 /**
- * An event for a table's state machine, or a function that derives the event from the table's stored state while that
- * is locked against other tasks. The function returns null if there is nothing to apply.
+ * An event for a table's state machine, or a function that derives the event from the table's stored state, while a
+ * lock keeps other tasks from changing that state. The function returns null if there is nothing to apply.
  */
 type EventSource = CopyEvent | ((now: StoredCopy, save: SaveState) => Promise<CopyEvent | null>);
 
@@ -79,16 +83,20 @@ export class Copies {
   readonly #context: SinkTaskContext;
   readonly #states: CopyStates;
   readonly #rebuilds: Rebuilds;
-  /** The last state that this task has read for each target table. Null for a table that has no stored state. */
+  /** Each target table's snapshot state, as this task last read it from the database. Null if none is stored. */
   #cache = new BoundedCache<StoredCopy | null>(CACHED_COPIES_MAX);
   readonly #feeds = new BoundedCache<string>(CACHED_COPIES_MAX);
   /** The names of the change capture target tables that this task has found or created in the database. */
   readonly #seen = new BoundedCache<true>(CACHED_COPIES_MAX);
   /**
-   * For each target table that this task has found or created, by quoted SQL name: its topics and its sink-side name.
+   * For each target table that this task has found or created, by quoted SQL name: its topics, and the name under which
+   * the sink stores its state (`copy`).
    */
   readonly #owners = new BoundedCache<CopyTopics & { readonly copy: string }>(CACHED_COPIES_MAX);
-  /** By target table: why its finished snapshot could not be applied to it, and when to try again. */
+  /**
+   * By target table: the error that kept the sink from ending its snapshot (by deleting the rows that the snapshot
+   * lacks, or swapping in a new table), and when to try again.
+   */
   readonly #blocked = new Map<string, { readonly problem: string; readonly retryAtMs: number }>();
   /**
    * The target tables whose snapshot state the sink could not store, for lack of a privilege or a valid table name. The
@@ -97,12 +105,16 @@ export class Copies {
   readonly #unstored = new Map<string, TableState | null>();
   /**
    * The errors with which a table could not be created or altered for the current batch, by table and state revision.
-   * Each attempt makes the task plan the batch again, so a failed one is remembered instead of being repeated forever.
+   * After each attempt to create or alter a table, the task plans the batch's writes again. Without this map, it would
+   * repeat a failed attempt forever.
    */
   readonly #obstacles = new Map<string, Misfit>();
-  /** The source has finished a snapshot of some table, but the sink has not yet removed the rows that it lacks. */
+  /**
+   * The source has finished a snapshot of some table, but the sink has not yet removed the target table's rows that the
+   * snapshot lacks.
+   */
   isBusy = false;
-  /** This task has changed the state of a table since the last call of `upkeep`. */
+  /** This task has changed the snapshot state or the status of a target table since the last call of `upkeep`. */
   hasChanged = false;
 
   constructor(target: Target, tables: Tables, dialect: Dialect, options: SinkOptions, context: SinkTaskContext) {
@@ -126,7 +138,8 @@ export class Copies {
 
   /**
    * Whether the source has begun a newer snapshot of the table since it sent this record. That snapshot has the
-   * record's row, if the row still exists. Unlike `isSuperseded`, this also holds for a sink that ignores deletes.
+   * record's row, if the row still exists. Unlike `isSuperseded`, this method can also return true in a sink that
+   * ignores deletes.
    */
   isReadAgain({ table, record, mark }: Destination): boolean {
     const state = this.#cache.get(table);
@@ -138,8 +151,8 @@ export class Copies {
   }
 
   /**
-   * Stores the offset and topic id of a record that could not be written, so that its partition was paused. A later
-   * task can then notice if the topic was deleted and created again meanwhile, which loses that record.
+   * Stores the offset and topic id of a record whose partition was paused because the record could not be written. A
+   * later task can then notice if the topic was deleted and created again meanwhile, which loses that record.
    */
   async notePause(destination: Destination): Promise<void> {
     const { topic, partition, offset } = destination.record.origin;
@@ -204,8 +217,9 @@ export class Copies {
   }
 
   /**
-   * Call it before a record is written to a table that this task has not cached. If the table is missing although the
-   * sink has read records for it before, it is marked as incomplete, because a new table would lack those rows.
+   * Call it before a record is written to a table that this task has not cached. If the table is missing from the
+   * database although the sink has read records for it before, the table is marked as incomplete, because a new table
+   * would lack those rows.
    */
   async checkTable(change: Change, state: StoredCopy | null): Promise<void> {
     if (!change.isCaptured || change.kind !== "write" || !this.#options.createsTables) return;
@@ -219,7 +233,10 @@ export class Copies {
     if (this.#unstored.has(change.table)) this.#noteUnstored(change, FAULTS.createdLate);
   }
 
-  /** Call it when the record's table has been found or created. From then on, a missing table counts as lost rows. */
+  /**
+   * Call it when the record's table has been found or created. If that table goes missing later, the sink marks it as
+   * incomplete, because its rows are lost.
+   */
   async foundTable(change: Change, state: StoredCopy | null, table: Table): Promise<void> {
     if (change.isCaptured && !this.#seen.get(change.table)) {
       this.#seen.set(change.table, true);
@@ -230,8 +247,8 @@ export class Copies {
   }
 
   /**
-   * Chooses the tables to which the record is written. Null if there is nothing to write, or if the table's state has
-   * just changed, so that the caller plans the batch again.
+   * Chooses the tables to which the record is written. Null if there is nothing to write, or if the table's snapshot
+   * state has just changed, in which case the caller plans the batch's writes again.
    * @throws Misfit if the table's definition cannot take the record
    */
   async route(change: Change, state: StoredCopy | null): Promise<Route | null> {
@@ -260,9 +277,10 @@ export class Copies {
   }
 
   /**
-   * Handles a record that does not fit its table (`misfit`). If the table is still empty after its snapshot, the sink
-   * may never have learned its real columns, so it creates the table again from this record. Returns the error that
-   * remains, or null if the table or its state has changed, so that the caller plans the batch again.
+   * Handles a record that does not fit its table (`misfit`). If the table is still empty after a snapshot of its source
+   * table, the sink may never have learned the real columns, so it creates the table again from this record. Returns
+   * the error if the record still does not fit. Returns null if the table or its snapshot state has changed, in which
+   * case the caller plans the batch's writes again.
    */
   async replaceIfEmpty(change: Change, state: StoredCopy | null, misfit: Misfit): Promise<Misfit | null> {
     const isComplete = state !== null && state.snapshot === null && state.fault === null && !state.isShared;
@@ -291,10 +309,12 @@ export class Copies {
   async skipped(destination: Destination, state: StoredCopy | null, { message }: Misfit): Promise<void> {
     const text = `Records of ${shown(destination.table)} are skipped. ${printable(message, [])}`;
     if (this.#unstored.has(destination.table)) return this.#noteUnstored(destination, `${text}. ${UNTRACKED}`);
-    // Only the first error is stored. Otherwise two alternating errors would rewrite the state for every record.
+    // Only a table's first error is stored. Otherwise two alternating errors would make the sink rewrite the table's
+    // stored state for every record.
     if (standingFault(state)?.code === "skipped") return;
     await this.#apply(destination, async (now) => {
-      // Another task has changed the state since the record was found not to fit, so the record is tried again.
+      // If another task has changed the table's state since the record was found not to fit, the table is not marked as
+      // incomplete, and the record is tried again.
       if (now.revision !== (state?.revision ?? 0)) return null;
       this.#context.log("warn", text);
       return { type: "skipped", text };
@@ -322,17 +342,18 @@ export class Copies {
   }
 
   /**
-   * Takes a row off the list of those that could not be written. Call it when a later version of the row, or its
-   * deletion, has been committed.
+   * Removes the row's key from the stored list of rows that the sink could not write to this table. Call it when a
+   * later version of the row, or its deletion, has been committed.
    */
   async repaired(destination: Destination): Promise<void> {
     await this.#apply(destination, { type: "repaired", key: keyDigest(destination.record) });
   }
 
   /**
-   * Stores that the sink has missed records of a topic, in the state of the table that the topic feeds. Otherwise the
-   * rest of a snapshot would pass for the whole table, and the other rows would be deleted. `record` is any record of
-   * that topic, and identifies the table. Returns false if the table is not known yet.
+   * Stores that the sink has missed records of a topic, in the state of the table that the topic feeds. Otherwise, if
+   * the missed records were part of a snapshot, the sink would take the remaining ones for the whole table, and delete
+   * all other rows. `record` is any record of that topic, and identifies the table. Returns false if the table is not
+   * known yet.
    */
   async missed(gap: TopicGap, record: SinkRecord | undefined): Promise<boolean> {
     const { topic, reason, atMs } = gap;
@@ -351,12 +372,13 @@ export class Copies {
   }
 
   /**
-   * Handles the source's notice that its table was dropped, so that a running snapshot will never end. The target table
-   * stays, and any later records of that snapshot are skipped.
+   * Handles the record with which the source connector says that a source table was dropped, and that its running
+   * snapshot will therefore never end. The target table stays, and any later records of that snapshot are skipped.
    */
   async abandon(record: SinkRecord, mark: ReadingMark): Promise<void> {
     const { topic } = record.origin;
-    // If table names come from a field of the record's value, a tombstone names no table. The stored states do.
+    // If table names come from a field of the record's value, a tombstone names no table. The table is then looked up
+    // by its topic in the sink's stored table states.
     const table =
       destinationOf(record, this.#options)?.table ??
       [...(await this.#states.readAll())].find(([, state]) => state.sourceTopic === mark.topic)?.[0];
@@ -380,8 +402,9 @@ export class Copies {
   }
 
   /**
-   * Finishes each snapshot whose records all tasks have written, by deleting the rows that it lacks or swapping in its
-   * new table. Returns the status of each table that is not complete.
+   * Ends each snapshot whose records all tasks have written. It deletes the target table's rows that the snapshot
+   * lacks, or swaps in the new table that the snapshot has filled. Returns the status of each table that is not
+   * complete.
    */
   async upkeep(): Promise<TableState[]> {
     const states = await this.#states.readAll();
@@ -426,8 +449,8 @@ export class Copies {
 
   /**
    * Checks on the record at which a partition was paused because it could not be written. Once the committed offset has
-   * passed it, it is forgotten. If its topic was deleted and created again before that, the record is lost, and the
-   * table is marked as incomplete.
+   * passed that record, its position is removed from the table's state. If its topic was deleted and created again
+   * before that, the record is lost, and the table is marked as incomplete.
    */
   async #followPause(copy: string, state: StoredCopy): Promise<StoredCopy> {
     const { topic, partition, offset, topicId } = state.pausedAt as PausedRecord;
@@ -444,8 +467,9 @@ export class Copies {
   }
 
   /**
-   * Finds the sink's name and the topics of a database table that a foreign key links to the table of `parent`. If only
-   * another task writes it, and it has no stored state, the name is derived from that of the parent's table.
+   * For a database table that a foreign key links to the table of `parent`, finds its topics, and the name under which
+   * the sink stores its state. If this task has not written the linked table, and it has no stored state, that name is
+   * derived from the name of the parent's table.
    */
   async #ownerOf(table: TargetName, parent: Destination): Promise<CopyTopics & { readonly copy: string }> {
     const known = this.#owners.get(this.#target.quote(table));
@@ -485,7 +509,8 @@ export class Copies {
     )
       return true;
     let first = this.#feeds.get(copy);
-    // A cached source that differs is read again from the table's comment: another task may have replaced the table.
+    // A target table's SQL comment names the topic and source table that feed it. If the cached value differs from this
+    // record's, the comment is read again, because another task may have replaced the table.
     if (first === undefined || differ(first, feed))
       first = this.#feeds.set(copy, firstFeedOf(await this.#tables.find(this.#tables.nameOf(copy))) ?? first ?? feed);
     return differ(first, feed) && topicOfFeed(first) !== state?.formerTopic;
@@ -528,8 +553,9 @@ export class Copies {
   async #decide(change: Change, id: number): Promise<void> {
     await this.#apply(change, async (now) => {
       if (now.id !== id || now.snapshot?.mode !== "undecided") return null;
-      // An error here is not treated as one bad record, which could be skipped. If all rows were skipped like that, the
-      // snapshot would look like that of an empty table, and the sink would delete all rows at its end.
+      // An error in preparing the tables for the snapshot is not blamed on this one record, which could then be
+      // skipped. If all rows were skipped like that, the snapshot would look like that of an empty table, and the sink
+      // would delete all rows at its end.
       const decision = await this.#rebuilds.decide(change, now).catch((error: Error) => {
         throw error instanceof DataError || this.#dialect.failureOf(error).isBadRecord
           ? new Misfit(error.message)
@@ -540,8 +566,9 @@ export class Copies {
   }
 
   /**
-   * Drops a column now that was to be dropped at the snapshot's end, if the record has a column of that name again. The
-   * source has then added a new column with the old name, and the old values must not stay. Returns whether it did.
+   * If the record has a column that the sink was going to drop at the snapshot's end, drops that column now. The source
+   * has then added a new column with the old name, and the old values must not stay. Returns whether the record has
+   * such a column.
    */
   async #dropReused(change: Change, table: Table, { obsolete }: CopySnapshot): Promise<boolean> {
     const reused = change.fields
@@ -558,9 +585,10 @@ export class Copies {
   }
 
   /**
-   * Handles a table that is missing while a snapshot writes to it. If another task has changed the state, nothing is to
-   * be done. If a task died while it swapped the new table in, the snapshot is finished now. Otherwise a user has
-   * dropped the table, and the target table is marked as incomplete.
+   * Handles a target table or helper table that is missing while a snapshot writes to it. If another task has changed
+   * the target table's stored state since `planned` was read, nothing is done. If a task died while it swapped the new
+   * table in, the snapshot is finished now. Otherwise a user has dropped the missing table, and the target table is
+   * marked as incomplete.
    */
   async #recover(destination: Destination, planned: StoredCopy): Promise<void> {
     await this.#apply(destination, async (now) => {
@@ -570,8 +598,9 @@ export class Copies {
   }
 
   /**
-   * Tries to finish a table's snapshot. A dependent view or a long query can block that. The error is then shown in the
-   * status and retried later, so that it does not stop the other tables.
+   * Tries to end a table's snapshot, by deleting the rows that the snapshot lacks or swapping in a new table. A view
+   * that depends on the table, or a long query, can block that. The task then shows the error in its status and tries
+   * again later, so that the other tables are not held up.
    */
   async #tryToEnd(copy: string, state: StoredCopy): Promise<StoredCopy> {
     try {
@@ -594,8 +623,9 @@ export class Copies {
   }
 
   /**
-   * Applies the event to the state of the record's table, and returns the new state. Null if the table has no state
-   * afterwards, as when the sink may not create its state table.
+   * Gives `event`, such as "a snapshot has begun", to the state machine of `destination.table`. Returns that table's
+   * new snapshot state, which is also stored in the database. Null if none is stored, as when the sink lacks the
+   * privilege to create its table of states.
    */
   #apply(destination: Destination, event: EventSource): Promise<StoredCopy | null> {
     return this.#applyTo(destination.table, topicsOf(destination), event);
@@ -615,8 +645,9 @@ export class Copies {
   }
 
   /**
-   * Applies an event to the table's stored state, or to `initial` if it has none, and performs the resulting table
-   * changes. A database lock keeps other tasks from doing the same meanwhile.
+   * Applies an event to the snapshot state that the database has for the target table `copy`, or to `initial` if it has
+   * none. It then makes the table changes that the state machine asks for, such as deleting rows. A database lock keeps
+   * other tasks from doing the same meanwhile.
    */
   async #transition(copy: string, initial: StoredCopy, source: EventSource): Promise<StoredCopy | null> {
     const target = this.#target;

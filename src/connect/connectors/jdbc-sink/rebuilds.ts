@@ -1,8 +1,8 @@
 /**
  * The SQL steps by which the sink brings a table in line with a new snapshot of its source table. During the snapshot,
- * a *work table* collects either its keys or its rows. At the end, the sink deletes the rows with other keys, or swaps
- * the work table in. Each step runs under the table's lock (`exclusively`). It can be repeated after a crash, because
- * MySQL commits DDL statements one by one.
+ * a *work table* collects either the snapshot's keys or its rows. At the end, the sink deletes the target table's rows
+ * whose keys were not collected, or replaces the target table by the work table. Each step runs under the table's lock
+ * (`exclusively`). Each must be safe to repeat after a crash, because MySQL commits DDL statements one by one.
  */
 import { type CopySnapshot, type CopyState, type CopyStep, stepCopy } from "../sink-support/copy-machine.ts";
 import { assertMayRemoveRows } from "../sink-support/row-removal.ts";
@@ -35,9 +35,10 @@ export class Rebuilds {
   }
 
   /**
-   * Chooses how a snapshot is applied, from its first row. `fresh`: there is no table yet. `rebuild`: the rows go to a
-   * new table, which replaces the old one at the end. `merge`: the rows go to the existing table, and their keys to a
-   * helper table, so that the other rows can be deleted at the end. It creates that new table or helper table.
+   * Chooses from a snapshot's first row how the snapshot is written to the target table. `fresh`: there is no table
+   * yet. `rebuild`: the rows go to a new table, which replaces the old one at the end. `merge`: the rows go to the
+   * existing table, and their keys to a helper table, so that the rows that the snapshot lacks can be deleted at the
+   * end. This method also creates the new table or the helper table.
    *
    * @throws Misfit if the existing table cannot take the row
    */
@@ -48,8 +49,8 @@ export class Rebuilds {
     const work = this.workName(change.table, table, slot);
     await this.#drop(work);
     const isOwn = tables.isOwn(table);
-    // The source table was renamed, so another topic now feeds this table. The table is rebuilt, so that late records
-    // of the previous topic do not end up in it.
+    // If the source table was renamed, another topic now feeds this target table. The target table is then rebuilt, so
+    // that late records of the previous topic do not end up in it.
     const isTakenOver = formerTopic !== undefined && topicOfFeed(firstFeedOf(table)) === formerTopic;
     if (isOwn && (isTakenOver || !tables.canBecome(table, change))) {
       await target.create(work, change.key, change.fields.filter(hasType), commentFor(change));
@@ -69,8 +70,8 @@ export class Rebuilds {
   }
 
   /**
-   * If the sink created the record's table, and it has no rows, replaces it by a table with the record's columns.
-   * Returns whether it has done so.
+   * If the sink created the record's target table, and that table has no rows, replaces it by a table with the record's
+   * columns. Returns whether it has done so.
    */
   async recreateIfEmpty(change: Change, slot: number): Promise<boolean> {
     const target = this.#target;
@@ -87,7 +88,7 @@ export class Rebuilds {
 
   /**
    * Whether the tables that the running snapshot has written still exist: the work table that collects its keys or
-   * rows, and the target table too, unless the work table is going to replace that.
+   * rows, and the target table too, unless the work table is going to replace it.
    */
   async hasTables(copy: string, { slot, snapshot }: CopyState): Promise<boolean> {
     const table = await this.#target.describe(this.#tables.nameOf(copy));
@@ -121,8 +122,8 @@ export class Rebuilds {
       const condition = effect === "prune" ? unseenIn(table, await workTable()) : "";
       await this.dropColumns(table, before.snapshot?.obsolete ?? []);
       await target.transaction(async () => {
-        // The state is updated before the DELETE. Its row lock waits for the other tasks' open write transactions, and
-        // blocks their later ones until this transaction ends.
+        // The table's row in the sink's state table is updated before the DELETE. The update locks that row, so it
+        // waits for the other tasks' open write transactions, and blocks their later ones until this transaction ends.
         await save(state);
         await target.query(`DELETE FROM ${table.quotedName}${condition}`);
       });

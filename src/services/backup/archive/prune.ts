@@ -5,8 +5,8 @@ import { type Archive, manifestKey } from "./archive.ts";
 import { keptSinceMs, lossesOf } from "./losses.ts";
 
 /**
- * Removes the backups that the option `--keep` no longer covers. That period counts back from the time of the last
- * backup, not from now. Resolves with the number of removed backups.
+ * Removes the backups that are not needed to restore any time in the period of `odradek backup --keep`. That period
+ * counts back from the time of the last backup, not from now. Resolves with the number of removed backups.
  */
 export async function applyKeep(archive: Archive, keepMs: number, transfer: Transfer): Promise<number> {
   const last = await archive.firstBackup((await archive.sequences()).reverse());
@@ -15,11 +15,12 @@ export async function applyKeep(archive: Archive, keepMs: number, transfer: Tran
 }
 
 /**
- * Removes old backups, but keeps every time from `sinceMs` on restorable, so the last backup before it stays too.
- * Resolves with the number of removed backups.
+ * Removes old backups, but keeps every time from `sinceMs` on restorable, so the last backup before `sinceMs` stays
+ * too. Resolves with the number of removed backups.
  *
- * A backup's manifest lists as `released` the objects that only earlier backups need. They are deleted after those
- * earlier manifests and before this one, so an interruption leaves no backup incomplete and no object unlisted.
+ * A backup's manifest lists as `released` the objects that only earlier backups need. Those objects are deleted after
+ * the earlier backups' manifests, and before the manifest that lists them. So an interruption leaves no backup that
+ * lacks an object, and no object that no manifest lists.
  *
  * Example: backups 1 to 4 are from 01:00, 02:00, 03:00 and 04:00, and `sinceMs` is 03:30. Backups 1 and 2 are removed.
  * Backup 3 stays, because a restore as of 03:30 begins with it.
@@ -38,7 +39,7 @@ export async function prune(archive: Archive, sinceMs: number, transfer: Transfe
   let removed = 0;
   for (const sequence of old.filter((each) => each <= oldestKept)) {
     const manifest = await archive.findManifest(sequence);
-    if (manifest === null) continue; // another process that prunes this store has deleted it
+    if (manifest === null) continue; // another process that prunes this store has deleted the manifest
     await transfer.each(manifest.released, SMALL_REQUESTS, (key) => store.delete(key));
     if (sequence === oldestKept) break;
     await store.delete(manifestKey(sequence));

@@ -11,8 +11,8 @@ import type { MirrorContext } from "../context.ts";
 const STORE_RETRY_MS = 1_000;
 
 /**
- * Runs `change` on the leader's log while metadata updates are held back. So the replica cannot become a follower
- * meanwhile, whose fetcher would change the log too.
+ * Runs `change` on the leader's log while metadata updates are held back. Otherwise the replica could become a follower
+ * meanwhile, and its replica fetcher would change the log too.
  */
 export function rewrite(
   { replicas }: Pick<MirrorContext, "replicas">,
@@ -30,9 +30,9 @@ export function rewrite(
 }
 
 /**
- * Removes the records from `offset` on, and keeps all earlier ones, local or in tiered storage. If the leader changes
- * while a remote segment is being read back, the log ends below `offset`, and the rest is fetched from the source
- * cluster again.
+ * Removes the records from `offset` on, and keeps all earlier ones, local or in tiered storage. That may need records
+ * to be read back from a remote segment. If the leader changes meanwhile, the log ends below `offset`, and the rest is
+ * fetched from the source cluster again.
  *
  * Example: this log ends at 200, but the source cluster has lost its records from 150 on. If only a remote segment has
  * 100 to 199, the local log restarts at 100, and gets the offsets 100 to 149 back from that segment.

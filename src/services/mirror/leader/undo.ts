@@ -9,9 +9,9 @@
  * Here `a` and `b` are transactional records, and `note` is a record outside any transaction.
  *
  * Every in-sync replica first saves the end of its log (the *tail*) in a `-stray` directory. The leader then truncates
- * at the first COMMIT marker after the recovery point, and appends the saved tail again, with ABORT markers. The new
- * leader epoch shows followers, and later the other cluster, where the logs diverge. After a crash, the next leader
- * continues from its own saved tail.
+ * at the first COMMIT marker after the recovery point, and appends the saved tail again, with ABORT markers. From the
+ * new leader epoch, the followers, and later the other cluster, can tell where their logs diverge from the leader's.
+ * After a crash, the next leader continues from its own saved tail.
  */
 import { assert } from "../../../../base/assert.ts";
 import { messageOf } from "../../../../base/message-of.ts";
@@ -36,7 +36,9 @@ import { isReplicated } from "./seal.ts";
 import { rewrite } from "./truncation.ts";
 
 const READ_BYTES = 1 << 20;
-/** How long one request may search the log for a COMMIT marker. The next request continues where it has stopped. */
+/**
+ * How long one request may search the log for a COMMIT marker. The next request continues the search from that offset.
+ */
 const SEARCH_MS = 50;
 const WORK = "undoing transactions";
 
@@ -45,8 +47,9 @@ const keptIdOf = ({ from, to, topicId }: UndoneTail): string => `undone_${from}_
 export class TransactionUndo {
   readonly #context: MirrorContext;
   /**
-   * The running or last step of each replica: saving the end of its log, or writing that end again. A step can outlast
-   * a request's timeout, so the broker that coordinates the failover polls for its result.
+   * The running or last step of each replica in undoing transactions: saving the last records of its log, or writing
+   * them again with ABORT markers. A step can outlast a request's timeout, so the broker that coordinates the failover
+   * polls for its result.
    */
   readonly #tasks = new WeakMap<Replica, { readonly key: string; result?: boolean | Error }>();
 
@@ -55,8 +58,9 @@ export class TransactionUndo {
   }
 
   /**
-   * Searches the log for the first COMMIT marker from `request.offset` on. Null if this broker is not the leader. For
-   * the final search, also null until mirroring has stopped and the followers have the whole log.
+   * Searches the log for the first COMMIT marker from `request.offset` on. Null if this broker is not the leader. With
+   * `request.isFinal`, the failover acts on the result, so the log must no longer change: the result is then also null
+   * until mirroring has stopped and the followers have the whole log.
    */
   async findCommit(request: Extract<LeaderRequest, { request: "findCommit" }>): Promise<CommitSearch | null> {
     const { topicId, partition, stableOffset, isFinal } = request;
@@ -87,8 +91,8 @@ export class TransactionUndo {
   }
 
   /**
-   * Starts the requested step (saving the end of the log, or writing it again with ABORT markers) unless a step is
-   * running. Returns whether the step is complete.
+   * Starts the requested step (saving the log's last records, or writing them again with ABORT markers) unless a step
+   * is running. Returns whether the requested step is complete.
    * @throws POLICY_VIOLATION if the step has failed
    */
   poll({ request, tail }: Extract<LeaderRequest, { request: "keepTail" | "undoTail" }>): boolean {
@@ -131,8 +135,9 @@ export class TransactionUndo {
   }
 
   /**
-   * The lowest offset to which a replica may truncate when the log's end is written again. A follower truncates a
-   * segment in tiered storage as a whole, and may become the leader before it has fetched those records again.
+   * The lowest offset to which a replica may truncate when a failover rewrites the log from offset `from` on. It can be
+   * below `from`: if tiered storage has the segment with that offset, a follower truncates the whole segment. That
+   * follower may become the leader before it has fetched those records again.
    */
   #lowestTruncation(replica: Replica, { from }: UndoneTail): number {
     return Math.max(replica.log.logStartOffset, replica.tier?.keptEndOffset(replica, from) ?? from);
@@ -183,7 +188,8 @@ export class TransactionUndo {
   /**
    * Writes the end of the log again, with ABORT markers in place of its COMMIT markers. If the first commit to undo is
    * at offset 90, and the log ends at 100, the offsets 90 to 99 are truncated, and appended again from a copy that was
-   * saved before. Resolves with false while it waits for the followers.
+   * saved before. Resolves with false while the followers have yet to replicate the truncation or the new batches; the
+   * caller then tries again.
    */
   async #undo(replica: Replica, tail: UndoneTail): Promise<boolean> {
     const { log, leaderEpoch } = replica;

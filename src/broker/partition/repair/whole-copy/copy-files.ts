@@ -57,9 +57,9 @@ export class RepairFiles {
   }
 
   /**
-   * Compares the replica's old log with `copy`, the log that it is fetching again. Each getter reads the disk. A mirror
-   * topic (one that is replicated from another cluster) may truncate committed records on purpose, so its new log never
-   * counts as lacking records.
+   * Compares the replica's old log with `copy`, the new log that it is fetching from the leader. Each getter of the
+   * result reads the disk. A mirror topic (one that is replicated from another cluster) may truncate committed records
+   * on purpose, so its new log never counts as lacking records.
    */
   compare(copy: Log | undefined, isMirror: boolean): FormerFacts | null {
     const { former } = this;
@@ -83,7 +83,10 @@ export class RepairFiles {
     };
   }
 
-  /** The log end offset and last leader epoch of the replica's old log. Null if it has none, or its end is corrupt. */
+  /**
+   * The log end offset and last leader epoch of the old log that the replica keeps while it fetches a new one. Null if
+   * there is no old log, or its end is corrupt.
+   */
   formerEnd(): LogEnd | null {
     const end = this.former === undefined ? null : this.home.replaced.endOf(this.former);
     return end === null ? null : logEndOf(end);
@@ -101,9 +104,9 @@ export class RepairFiles {
   }
 
   /**
-   * Renames the faulty log, and creates an empty one to fetch into. If orders-0 has the offsets 0 to 99, they are now
-   * in `orders-0.replaced_…-stray`, and orders-0 begins at 0 again. If an earlier attempt has renamed the old log
-   * already, the current log is only partly fetched, and is deleted.
+   * Renames the faulty log, and creates an empty one to fetch into. If orders-0 had the offsets 0 to 99, they are
+   * afterwards in `orders-0.replaced_…-stray`, and orders-0 begins at 0 again. If an earlier attempt has renamed the
+   * old log already, the current log is only partly fetched, and is deleted.
    */
   async replace(): Promise<void> {
     const { topic, topicId, partition } = this.subject;
@@ -116,8 +119,8 @@ export class RepairFiles {
 
   /**
    * Puts the replica's old log back in use, with its corrupt batches in place if it does not load otherwise. The partly
-   * fetched new log is renamed and kept. If that has the offsets 0 to 59, and batch 40 of the old log is corrupt, it
-   * may have the only valid copy of that batch. It may also have newer records than the old log.
+   * fetched new log is renamed and kept if it may have records that the old log lacks. For example, the new log has the
+   * offsets 0 to 59, and the old log's batch at offset 40 is corrupt.
    */
   async restore(manifest: RepairManifest): Promise<void> {
     const { topic, partition } = this.subject;
@@ -139,16 +142,19 @@ export class RepairFiles {
   }
 
   /**
-   * Deletes the partly fetched logs that this repair has given up, and then the replica's renamed old log. The order
-   * matters after a crash: if startup finds only a log that was given up, it concludes that the faulty old log is in
-   * use again.
+   * Deletes the new logs that this repair began to fetch but gave up, and then the replica's renamed old log. In the
+   * other order, a crash could leave only a log that was given up, and startup would wrongly conclude that the faulty
+   * old log is in use again.
    */
   async deleteKept(deletion: Deletion & { readonly repair: RepairManifest }): Promise<void> {
     for (const { replaced } of this.online) await replaced.deleteAbandonedCopies(deletion);
     if (this.former !== undefined) await this.home.replaced.delete(this.former, deletion);
   }
 
-  /** Hands the replica's old log over to the operator, who must delete it. Returns its path; null if there is none. */
+  /**
+   * Keeps the replica's old log on disk after the repair, until an operator deletes it. Returns its path, or null if
+   * there is no old log.
+   */
   async setAside(): Promise<string | null> {
     return this.former === undefined ? null : await this.home.replaced.setAside(this.former, this.subject.topic);
   }

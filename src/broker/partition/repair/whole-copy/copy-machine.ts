@@ -2,8 +2,8 @@
  * Decides the steps by which a replica replaces its faulty log by a new copy from the leader (ADR 78). It is a pure
  * function of the repair's state and an event.
  *
- * 1. When it is the replica's turn on its disk, it stops fetching, and reports its log directory as lost (KIP-858). The
- *    controller then takes its leadership, removes it from the ISR and does not elect it.
+ * 1. When its disk has room for one more repair, the replica stops fetching, and reports its log directory as lost
+ *    (KIP-858). The controller then takes its leadership, removes it from the ISR and does not elect it.
  * 2. It renames its old log (the *former files*), and fetches into an empty log (the *copy*) like any new replica.
  * 3. When the copy has caught up, it deletes the former files, and reports its real log directory.
  *
@@ -41,14 +41,17 @@ export interface RepairStart {
   readonly isLoaded: boolean;
   readonly isMarked: boolean;
   readonly hasFormer: boolean;
-  /** The replica began to fetch a new log, but gave that up and put its old, faulty log back in use. */
+  /**
+   * The replica began to fetch a new log from the leader, but gave that log up and put its old, faulty log back in use.
+   */
   readonly hasAbandonedCopy: boolean;
 }
 
 /**
  * Derives the repair's phase from the directories on disk. A renamed old log means that the replica is fetching a new
- * one. A new log that was given up means that the faulty one is in use again. With neither, the repair ends: if the log
- * is still faulty, the broker finds that again, and requests a new repair.
+ * one. A partly fetched log that was given up means that the faulty old log is in use again. If neither directory
+ * exists, the repair ends. Should the log still be faulty, the broker detects the fault again, and requests a new
+ * repair.
  */
 export function initialState({ manifest, isLoaded, isMarked, hasFormer, hasAbandonedCopy }: RepairStart): RepairState {
   const withOwnLog = hasAbandonedCopy ? "waiting" : "whole";
@@ -88,8 +91,8 @@ function transition(state: RepairState, event: RepairEvent): RepairStep {
     }
     case "requested": {
       const { manifest, isAdmitted } = state;
-      // The stored cause says what is wrong with the old log. If that log is corrupt, and the new log then misses a
-      // tombstone that the leader has compacted away, the cause must remain "corruption".
+      // The cause in the repair's state file says what is wrong with the old log, so a later request for "compaction"
+      // does not replace it. That request comes if the new log misses a tombstone that the leader has compacted away.
       const keepsCause = event.cause === "compaction" && (isAdmitted || hasBadLog(state));
       const caused = keepsCause ? state : { ...state, manifest: { ...manifest, cause: event.cause } };
       return to(hasBadLog(state) ? caused : { ...caused, phase: "waiting", copiesAfterMs: event.copiesAfterMs });
@@ -107,8 +110,8 @@ function transition(state: RepairState, event: RepairEvent): RepairStep {
     case "batchSupplied":
       return to(withFlag(state, "suppliedBatch", true));
     case "released":
-      // The old log is gone, but the newly fetched log has turned out to be corrupt meanwhile. So the repair goes on,
-      // and fetches the log once more.
+      // The old log is gone. If the newly fetched log has turned out to be corrupt meanwhile, the repair goes on, and
+      // fetches the log once more.
       if (hasBadLog(state)) return to({ ...state, isAdmitted: false });
       return to({ ...state, phase: "ended", isLost: false }, "end", "report");
   }
@@ -127,15 +130,15 @@ function withFlag(
 function noteElections(state: RepairState, { partition, nodeId, log }: RepairFacts, isBusy: boolean): RepairState {
   if (partition === undefined) return state;
   const isUnclean = partition.leaderRecoveryState === RECOVERING || partition.overruled?.includes(nodeId) === true;
-  // `log` is also null while this repair closes and reopens the log (`isBusy`). That is no failure to load.
+  // A null `log` means that the log has failed to load, except while this repair closes and reopens it (`isBusy`).
   const isMissed = log === null && !isBusy && leavesOneCandidate(partition, nodeId);
   return withFlag(withFlag(state, "keepsFiles", isUnclean), "missedElection", isMissed);
 }
 
 function observed(state: RepairState, facts: RepairFacts): RepairStep {
   const next = decide(state, facts);
-  // Writing the repair's state file can block on a full disk. So the replica reports to the controller first, and can
-  // become electable again even then.
+  // Writing the repair's state file can block on a full disk. So the replica first tells the controller whether its log
+  // directory is lost, and can thus become electable again even on a full disk.
   const isUrgent = (effect: RepairEffect): boolean => effect === "pause" || effect === "report";
   if (!next.state.mustStore && !next.effects.includes("replace") && !next.effects.includes("restore")) return next;
   return to(next.state, ...next.effects.filter(isUrgent), "store", ...next.effects.filter((each) => !isUrgent(each)));
@@ -153,7 +156,8 @@ function decide(state: RepairState, facts: RepairFacts): RepairStep {
   if (mustRestore(state, facts)) return to(state, "restore");
   if (log !== null && (state.phase === "whole" || hasEveryRecord(state, facts, partition))) return finish(state, facts);
   // The repair was requested only because the replica may have missed a tombstone, and the replica is in the ISR again
-  // before the repair has begun. It has either become the leader, or caught up with another one, so it keeps its log.
+  // before the repair has begun. It has either become the leader, or caught up with another leader, so it keeps its
+  // log.
   if (former === null && state.manifest.cause === "compaction" && !state.isLost && partition.isr.includes(nodeId)) {
     return finish({ ...state, phase: "whole", isAdmitted: false }, facts);
   }
@@ -176,9 +180,9 @@ function decide(state: RepairState, facts: RepairFacts): RepairStep {
     return to({ ...state, warnedInEpoch: partition.leaderEpoch }, "warnCannotLead");
   }
   if (hasBadLog(state)) return leave(state, facts, partition);
-  // A partly fetched log must not be elected, so the metadata should have its directory as lost. That entry may be
-  // gone: the replica withdrew it while the partition had no leader, or Apache Kafka has run on this directory. Once
-  // there is a leader, the replica reports its directory as lost again.
+  // A partly fetched log must not be elected, so the metadata should mark its log directory as lost. That mark may be
+  // gone, because the replica withdrew it while the partition had no leader, or because Apache Kafka has run on this
+  // directory. Once there is a leader, the replica reports its directory as lost again.
   const isElectable = former !== null && !state.isLost && !isMarkedLost(partition, nodeId);
   if (isElectable && facts.canMarkLost && partition.leader !== NO_LEADER)
     return to({ ...state, isLost: true }, "report");
@@ -188,8 +192,8 @@ function decide(state: RepairState, facts: RepairFacts): RepairStep {
 
 /**
  * Whether the replica must put its old log back in use, because the partition has no leader and may need those records.
- * That is so if the replica has fetched only 30 records again, and its old log has 100. It is also so if the old log
- * has failed to load, and no other replica can lead: that log is then loaded with its corrupt batches.
+ * For example, the replica has fetched only 30 records again, and its old log has 100. Also true if the old log has
+ * failed to load, and no other replica can lead: that log is then loaded with its corrupt batches.
  */
 export function mustRestore(state: RepairState, facts: RepairFacts): boolean {
   const { partition, nodeId, former } = facts;
@@ -209,12 +213,13 @@ function hasEveryRecord(
 ): boolean {
   if (former === null || log === null) return false;
   const isCandidate = candidatesOf(partition).includes(nodeId);
-  // The controller can elect the new log, so that log has joined the ISR or won an unclean election. It is final.
+  // The controller can elect the new log, which means that the replica has joined the ISR or won an unclean election
+  // with it. So the old log must not be put back in use.
   if (isCandidate && !state.isLost && !isMarkedLost(partition, nodeId)) return true;
   if (partition.leader !== NO_LEADER || state.phase !== "copying") return false;
   // In a compacted topic, reaching the old log's end offset is not enough. The leader may have removed a key's record
   // at offset 50 for a newer one at 110, so a new log up to 100 lacks that key. That cannot happen if this replica is
-  // still eligible for election, because its old log then has all committed records.
+  // still eligible for a clean election, because no committed record then lies beyond its old log's end.
   return (isCandidate || !log.isCompacted) && former.isReached;
 }
 
@@ -233,8 +238,9 @@ export function mayDeletePassed(
 }
 
 /**
- * Ends the repair. The replica's old log is deleted, unless it may have committed records that the new log lacks. If it
- * has 100 committed records, and an unclean election has left the leader with 80, it is kept for the operator.
+ * Ends the repair. The replica's old log is deleted, unless it may have committed records that the new log lacks. If
+ * the old log has 100 committed records, and an unclean election has left the leader with 80, the old log stays until
+ * an operator deletes it.
  */
 function finish(state: RepairState, { former }: RepairFacts): RepairStep {
   const lacksRecords = former !== null && (former.isAhead || (state.manifest.missedElection && !former.isContained));
@@ -272,7 +278,7 @@ function reasonToStay(state: RepairState, facts: RepairFacts, partition: Partiti
   if (state.isLost) return null;
   if (!mayLeave(partition, nodeId, log.minInsync)) return "another replica to join the ISR";
   // This broker has told the controller that the replica's directory is no longer lost, but the metadata may still say
-  // that it is. The controller could apply that change at any moment, so the replica waits for it before it reports the
-  // directory as lost again.
+  // that it is. The controller could apply that report at any moment, so the replica waits until the metadata shows it,
+  // and only then reports the directory as lost again.
   return isMarkedLost(partition, nodeId) || facts.nowMs < state.leavesAfterMs ? "the controller" : null;
 }

@@ -1,6 +1,7 @@
 /**
  * Decides which replicas of one log directory may start to fetch their logs again (ADR 78). The broker builds a new
- * queue from the running repairs each time that it checks them, so a repair that has ended holds no reserved space.
+ * queue from the running repairs each time that it advances those repairs, so a repair that has ended holds no reserved
+ * space.
  */
 import { RESERVED_TOPICS } from "../../../metadata/topic-names.ts";
 
@@ -23,8 +24,8 @@ export interface CopyDemand {
   /** The bytes that the replica has yet to fetch, if its new log gets as large as the old one. */
   readonly remainingBytes: number;
   /**
-   * The least free space with which the repair can run. That is the size of the old log's largest segment if old
-   * segments may be deleted as soon as their offsets are fetched again, and `remainingBytes` otherwise.
+   * The least free disk space with which the replica can fetch its log again. That is the size of the old log's largest
+   * segment if old segments may be deleted as soon as their offsets are fetched again, and `remainingBytes` otherwise.
    */
   readonly leastBytes: number;
   readonly isStalled: boolean;
@@ -34,7 +35,8 @@ const headroomOf = ({ totalBytes }: CopySpace): number => Math.min(HEADROOM_BYTE
 
 /**
  * The free space that replicas may use to fetch their logs again. They leave 2 % of the disk, at most 1 GiB, to the
- * producers. Each append checks this again, because the leader's log may be larger than the one that it replaces.
+ * producers. The space is checked again before each append of fetched records, because the leader's log may be larger
+ * than the replica's old log.
  */
 export const bytesForCopies = (space: CopySpace): number => space.spareBytes - headroomOf(space);
 
@@ -59,8 +61,8 @@ export class CopyQueue {
 
   /**
    * Why a replica cannot start to fetch its log again, or null if it can. If the new log fits only by deleting the old
-   * segments along the way, it waits until no other repair runs on the disk. For example, with 3 GB free, a log of ten
-   * segments of 1 GB is fetched alone.
+   * segments along the way, the replica waits until no other repair runs on the disk. For example, with 3 GB free, a
+   * log of ten segments of 1 GB is fetched alone.
    */
   waitsFor(demand: () => CopyDemand): string | null {
     const others = "other copies on its disk";

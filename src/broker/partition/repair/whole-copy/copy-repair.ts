@@ -50,7 +50,10 @@ export interface RepairOptions {
   readonly subject: RepairedPartition;
   readonly directory: LogDirectory;
   readonly manifest: FoundManifest["manifest"];
-  /** Called when the repair has entered another phase, so that the broker checks all repairs now, not on its timer. */
+  /**
+   * Called when the repair has entered another phase, so that the broker lets all repairs take their next steps now,
+   * instead of waiting for its timer.
+   */
   advanced(): void;
   ended(isRepaired: boolean): void;
 }
@@ -60,14 +63,17 @@ export class CopyRepair implements RepairedPartition {
   readonly topicId: string;
   readonly partition: number;
   readonly files: RepairFiles;
-  /** The repair's disk work that is running, or null. A disk error is handled inside, and does not reject it. */
+  /** The repair's running disk operations, or null if there are none. A disk error does not reject this promise. */
   working: Promise<void> | null = null;
   private readonly host: RepairHost;
   private readonly options: RepairOptions;
   private current: RepairState;
   private paused: Replica | null = null;
   private isRestoring = false;
-  /** When the new log last grew (at first, when the repair got its turn), and whether its last append lacked space. */
+  /**
+   * When fetched records were last appended to the new log (before the first append, when the repair was allowed to
+   * start), and whether the last attempt to append lacked disk space.
+   */
   private growth: { readonly atMs: number; readonly lacksRoom: boolean };
 
   constructor(options: RepairOptions) {
@@ -93,7 +99,8 @@ export class CopyRepair implements RepairedPartition {
   /**
    * Creates the repair's state if its state file is corrupt or missing, as after release 0.8, which wrote none. If the
    * replica's old log had failed to load, a leader may have been elected without comparing that log. So
-   * `missedElection` is set, which keeps the old log unless the new one is known to have its last record.
+   * `missedElection` is set, which keeps the old log on disk unless the newly fetched log is known to have the old
+   * log's last record.
    */
   private newManifest(): RepairManifest {
     return {
@@ -117,7 +124,10 @@ export class CopyRepair implements RepairedPartition {
     return { ...subject, state: "copying" };
   }
 
-  /** Whether the replica is about to put its old log back in use. An election must wait, and then compare that log. */
+  /**
+   * Whether the replica is about to put its old log back in use. A leader election must wait until then, so that it
+   * compares the old log's end with those of the other replicas.
+   */
   get isChangingLog(): boolean {
     return this.isRestoring || this.mustRestore;
   }
@@ -127,17 +137,17 @@ export class CopyRepair implements RepairedPartition {
   }
 
   /**
-   * The log end that a replica reports for an election while it fetches its log again. If it is still eligible for
-   * election, that is the later end of its two logs: 100, if the new log ends at 30 and the old one at 100. The high
-   * watermark would be too low, because a follower learns it only after the leader has acknowledged the records.
-   * Returns "offline" if the election should ignore this replica, and null if the end is unknown.
+   * The log end that a replica reports for an election while it fetches its log again. If the replica is still eligible
+   * for election, it reports the later end of its two logs: 100, if the new log ends at 30 and the old one at 100. The
+   * high watermark would be too low, because a follower learns it only after the leader has acknowledged the records to
+   * the producer. Returns "offline" if the election should ignore this replica, and null if the end is unknown.
    */
   logEndOfCopy(): LogEnd | "offline" | null {
     const { registration, files, replica } = this;
     if (registration === undefined || files.former === undefined || files.directory.offline !== null) return "offline";
     const copy = replica === undefined ? null : logEndOf(replica.log);
-    // The new log is complete, so the replica is about to become electable with it. The controller may still use this
-    // report then, so it must describe the new log.
+    // The new log is complete, so the replica is about to become electable with it. The controller may still use the
+    // log end that is returned here, so that must be the end of the new log.
     if (this.state.phase === "whole") return copy;
     if (!needsFormerLog(registration, this.host.nodeId)) return "offline";
     const former = this.guard(() => files.formerEnd());
@@ -179,8 +189,8 @@ export class CopyRepair implements RepairedPartition {
     const { phase } = this.state;
     const { state, effects } = step(this.state, event);
     this.current = state;
-    // The state machine has decided on the basis of the current log end offset, so its actions get that offset. The
-    // fetcher may append more records before they run.
+    // The actions get the log end offset on which the state machine has based its decision, because the replica fetcher
+    // may append more records before they run.
     const work = this.perform(effects, this.replica?.logEndOffset ?? 0);
     if (work === undefined) {
       if (state.phase !== phase) this.options.advanced();
@@ -227,14 +237,17 @@ export class CopyRepair implements RepairedPartition {
     };
   }
 
-  /** Performs the state machine's actions in order. It is synchronous up to the first one that waits for the disk. */
+  /**
+   * Performs the state machine's actions in order. It is synchronous up to the first action that waits for the disk.
+   */
   private perform([effect, ...rest]: readonly RepairEffect[], endOffset: number): Promise<void> | undefined {
     if (effect === undefined) return undefined;
     const { manifest } = this.state;
     const work = this.performOne(effect, endOffset);
     if (work === undefined) return this.perform(rest, endOffset);
-    // An election during the disk work may have changed the repair's state, for example so that the old log must be
-    // kept. The remaining actions are then skipped, and the state machine chooses again at its next run.
+    // An election during the disk work may have changed the repair's state: after an unclean one, for example, the old
+    // log must not be deleted. The remaining actions are then skipped, and the state machine chooses again at its next
+    // run.
     return work.then(() => (this.state.manifest === manifest ? this.perform(rest, endOffset) : undefined));
   }
 
@@ -289,7 +302,7 @@ export class CopyRepair implements RepairedPartition {
       return partition.leaderEpoch === leaderEpoch && hasLeft(partition, host.nodeId, canMarkLost);
     };
     // The metadata may name a leader that has just died and is not fenced yet. This replica might then be needed as the
-    // leader, so it gives up its log only after that leader has responded to a request.
+    // leader, so it replaces its log by an empty one only after that leader has responded to a request.
     if (replica !== undefined && !(await host.isLeaderServing(replica))) return;
     await host.reopen(this, isWanted, async () => {
       await files.replace();
@@ -324,8 +337,9 @@ export class CopyRepair implements RepairedPartition {
   }
 
   /**
-   * Frees disk space by deleting the old log's segments whose offsets the replica has fetched again. If they begin at
-   * 0, 100 and 200, and the new log is committed and fsynced up to 150, the first of them is deleted.
+   * Frees disk space by deleting the old log's segments whose offsets the replica has fetched again. If the old
+   * segments begin at 0, 100 and 200, and the new log is committed and fsynced up to 150, the first old segment is
+   * deleted.
    */
   private async deletePassed(): Promise<void> {
     const { directory, former } = this.files;
@@ -336,16 +350,16 @@ export class CopyRepair implements RepairedPartition {
   }
 
   /**
-   * Deletes the replica's old log. `endOffset` is where the new log ended when it was found complete. If that is 120,
-   * nothing is deleted until the new log is fsynced up to 120.
+   * Deletes the replica's old log. `endOffset` is where the newly fetched log ended when the repair decided that it is
+   * complete. If that is 120, nothing is deleted until the new log is fsynced up to 120.
    */
   private async deleteKept(endOffset: number): Promise<void> {
     const { manifest: repair } = this.state;
     const log = this.replica?.log;
     if (this.registration === undefined && !repair.missedElection)
       await this.files.deleteKept({ why: "unassigned", repair });
-    // The new log may have been truncated or moved since the decision to delete the old one. Nothing is deleted then,
-    // and the state machine compares the two logs again at its next run.
+    // The new log may have been truncated or moved to another disk since the decision to delete the old log. Nothing is
+    // deleted then, and the state machine compares the two logs again at its next run.
     else if (log === undefined || log.flushedOffset < endOffset) return;
     else await this.files.deleteKept({ why: "copied", repair, log, endOffset });
     this.handle({ type: "released" });

@@ -62,8 +62,8 @@ export class CopyRepairs {
         const { id: topicId = "", partitions } = topicsByName.get(topic) ?? {};
         const isOwn = partitions?.get(partition)?.replicas.includes(this.host.nodeId) === true;
         if (isOwn && this.host.replicaOf(topicId, partition) === undefined) {
-          // The journal is a write-ahead file that the logs of a disk share. If it is corrupt, that counts as one fault
-          // in the disk's history, however many logs it affects.
+          // The journal is a write-ahead file that the logs of a disk share. The broker advises replacing a disk after
+          // three corruptions in a day, and a corrupt journal counts as only one of them, however many logs it affects.
           const isOfJournal = reason instanceof MissingJournalEntries;
           const isCounted = isOfJournal && isJournalCounted;
           this.replaceLog(this.repairOf({ topic, topicId, partition }, directory), "corruption", isCounted);
@@ -109,9 +109,9 @@ export class CopyRepairs {
   }
 
   /**
-   * Whether the replica is fetching its log again, and has reported its log directory as lost. It is false for a
-   * replica that has reported that but not renamed its old log yet. Such a replica reports its log end for an election
-   * as usual, and the election waits until the replica is electable again.
+   * Whether the replica is fetching its log again, and has reported its log directory as lost. It is false while the
+   * replica has not renamed its old log yet, even if it has reported the directory as lost. The replica then reports
+   * its log end for an election as usual, and the election waits until the replica is electable again.
    */
   isUnfinishedCopy(topicId: string, partition: number): boolean {
     const hasFormerLog = this.host.directories.some(({ replaced }) => replaced.of(topicId, partition) !== undefined);
@@ -147,9 +147,9 @@ export class CopyRepairs {
   }
 
   /**
-   * For a replica that is fetching its log again, when the leader cannot read the next batch: returns that batch from
-   * the replica's old log. Null if it is not valid there. Also null if compaction has removed a tombstone or
-   * transaction marker from the old log at or after that offset.
+   * Returns the next batch that a replica needs while it fetches its log again, from its old log. Call it when the
+   * leader cannot read that batch. Null if the batch is not valid in the old log. Also null if compaction has removed a
+   * tombstone or transaction marker from the old log at or after the new log's end offset.
    *
    * Example: the new log ends at 40, and has a key's value at offset 10. If the old log has dropped that key's
    * tombstone at 45, continuing from the old log would bring the deleted key back.
@@ -163,8 +163,8 @@ export class CopyRepairs {
   }
 
   /**
-   * Reads the batch at the offset from the old log that the replica keeps during its repair. In a compacted topic it
-   * may be a later batch. Null if there is no valid one.
+   * Reads the batch at the offset from the old log that the replica keeps during its repair. In a compacted topic the
+   * result may be a later batch. Null if there is no valid batch.
    */
   readFormer(
     { topicId, partition, log, rules }: Replica,

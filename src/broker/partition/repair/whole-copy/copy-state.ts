@@ -8,7 +8,8 @@ import type { PartitionRegistration } from "../../../metadata/image.ts";
 /**
  * How far a replica has come in replacing its faulty log by a new copy from the leader.
  *
- * - `waiting`: the faulty log is still in service. It may be an unfinished copy that has turned out to be corrupt too.
+ * - `waiting`: the faulty log is still in service. That log may itself be a partly fetched copy that has turned out to
+ *   be corrupt too.
  * - `leaving`: the replica has stopped fetching, and has reported its log directory as lost, to leave the ISR.
  * - `copying`: it has renamed its old log, and fetches into a new one.
  * - `whole`: the current log lacks no record, so the old one can be deleted.
@@ -30,7 +31,10 @@ export interface RepairState {
   readonly mustStore: boolean;
   /** Whether this broker reports the replica's log directory to the controller as lost. */
   readonly isLost: boolean;
-  /** The repair has got its turn among those of its log directory, and disk space is reserved for the new log. */
+  /**
+   * The repair counts as one of the few that may run at once in its log directory, and disk space is reserved for the
+   * new log.
+   */
   readonly isAdmitted: boolean;
   readonly leavesAfterMs: number;
   readonly copiesAfterMs: number;
@@ -58,7 +62,8 @@ export interface RepairFacts {
   readonly nowMs: number;
   /**
    * A replica that has left the ISR for a repair becomes electable again if its partition loses the leader. It then
-   * waits this long before it leaves again. The time is random, so that two replicas do not keep leaving together.
+   * waits this long before it leaves the ISR again. The time is random, so that two replicas do not keep leaving the
+   * ISR together.
    */
   readonly returnedWaitMs: number;
   /** The partition's metadata. Undefined once the partition is deleted, or is no longer assigned to this broker. */
@@ -81,7 +86,8 @@ export interface RepairFacts {
 export type RepairEvent =
   /**
    * The periodic event that brings the current metadata and disk state. With `isBusy`, the disk work of an earlier step
-   * is still running, so the state machine only records elections, and starts no further work.
+   * is still running. The state machine then starts no further work, and only notes whether a leader election makes it
+   * necessary to keep the replica's old log.
    */
   | { readonly type: "observed"; readonly facts: RepairFacts; readonly isBusy: boolean }
   | { readonly type: "requested"; readonly cause: RepairManifest["cause"]; readonly copiesAfterMs: number }
@@ -95,14 +101,15 @@ export type RepairEvent =
   /** The newly fetched log has reached the leader's log end offset. */
   | { readonly type: "caughtUp" }
   | { readonly type: "batchSupplied" }
-  /** The replica's old log has been deleted, or handed over to the operator, so the repair is rid of it. */
+  /** The replica's old log has been deleted, or has been left on disk for an operator to delete. */
   | { readonly type: "released" };
 
 /**
  * The actions that the repair's state machine asks its caller to perform. They run in order, and a failure skips the
  * rest. The state machine runs again within half a second, and then asks for what is still needed.
  *
- * - `store`, `replace`, `restore`, `deleteKept` and `setAside` send the state machine an event when they act.
+ * - `store`, `replace`, `restore`, `deleteKept` and `setAside` send the state machine an event that says what they have
+ *   done.
  * - `report` tells the controller whether the replica's log directory counts as lost.
  * - `deletePassed` deletes the segments of the old log whose offsets the replica has fetched again.
  */

@@ -16,7 +16,8 @@ export const isMarkedLost = ({ directories, replicas }: PartitionRegistration, n
 /**
  * Whether a replica with a faulty log may leave the ISR, in order to fetch its log again. A leader may leave if any
  * other replica is in the ISR, because consumers cannot read past its corrupt batch. A follower stays if the ISR would
- * fall below `min.insync.replicas`, unless all replicas are in the ISR, so that there is none to wait for.
+ * fall below `min.insync.replicas`, unless all replicas are in the ISR, in which case waiting could not make the ISR
+ * larger.
  *
  * Example: the replicas are 1, 2 and 3, the ISR is 1 and 2, and `minInsync` is 2. Leader 1 may leave. Follower 2 waits
  * until 3 is in the ISR again.
@@ -30,8 +31,8 @@ export function mayLeave({ leader, isr, replicas }: PartitionRegistration, nodeI
 
 /**
  * Whether another replica leads, and the controller can no longer elect this one, because the metadata has its log
- * directory as lost (KIP-858). If the metadata version is too old for that, the replica must instead be neither in the
- * last ISR nor an eligible leader replica.
+ * directory as lost (KIP-858). If the metadata version is too old to mark directories as lost (`canMarkLost` is false),
+ * the replica must instead be neither in the last ISR nor an eligible leader replica.
  */
 export function hasLeft(partition: PartitionRegistration, nodeId: number, canMarkLost: boolean): boolean {
   if (partition.leader === NO_LEADER || partition.isr.includes(nodeId)) return false;
@@ -40,10 +41,11 @@ export function hasLeft(partition: PartitionRegistration, nodeId: number, canMar
 
 /**
  * Whether a replica that has reported its log directory as lost must become electable again, because the partition has
- * no leader. A replica that still has its old log always must, since that log may be the only one left.
+ * no leader. A replica that still uses its old log must always become electable then, since that log may be the only
+ * one left.
  *
- * With `isCopy`, its log is only partly fetched again. It then stays unelectable if it is in the last ISR or is an
- * eligible leader replica, because it could win a clean election although it lacks committed records.
+ * With `isCopy`, the replica's log is only partly fetched again. The replica then stays unelectable if it is in the
+ * last ISR or is an eligible leader replica, because it could win a clean election although it lacks committed records.
  */
 export function mustReturn(partition: PartitionRegistration, nodeId: number, isCopy: boolean): boolean {
   return partition.leader === NO_LEADER && !(isCopy && candidatesOf(partition).includes(nodeId));
@@ -72,9 +74,9 @@ export function needsCorruptLog(partition: PartitionRegistration, nodeId: number
 }
 
 /**
- * Whether the controller is about to elect the only other eligible replica, without comparing its log with this one. If
- * brokers 1 and 2 are eligible, and the log of broker 1 has failed to load, the controller elects broker 2, although
- * the files of broker 1 may have more records.
+ * Whether the controller is about to elect the only other eligible replica, without comparing that replica's log with
+ * the log of broker `nodeId`. If brokers 1 and 2 are eligible, and the log of broker 1 has failed to load, the
+ * controller elects broker 2, although the files of broker 1 may have more records.
  */
 export function leavesOneCandidate(partition: PartitionRegistration, nodeId: number): boolean {
   const candidates = candidatesOf(partition);
