@@ -41,7 +41,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
   Responses: [
     "A Metadata request of versions 4 to 12 that creates a topic automatically waits for the new topic, and gets LEADER_NOT_AVAILABLE once the creation has taken a second. During a controller outage, later requests get that error at once. So the first use of a topic works in kafkajs, as it did with ZooKeeper. Apache responds with UNKNOWN_TOPIC_OR_PARTITION at once, as Odradek does to the other versions.",
     "`_schemas`, `__remote_log_metadata`, `__odradek_audit` and `__odradek_mirrors` are never created automatically, because the default settings would delete their state. If `odradek.connect.urls` is set, neither are `connect-configs`, `connect-offsets`, `connect-status`, and names that begin with `_connect.` and end in `configs`, `offsets` or `status`. The broker logs the first 100 names that it has refused to create. To use `_schemas` or one of Connect's names for your own records, create the topic yourself with `--config odradek.owner=none`.",
-    "Lists in responses have Apache's order, except a few whose order Apache derives from hash tables or its source code, such as DescribeConfigs entries, ListGroups and group members (`compat-tests/apache/oracle/masks.ts`).",
+    "Lists have Apache's order, except a few that it derives from hash tables or its source code, such as DescribeConfigs entries, ListGroups and group members (`compat-tests/apache/oracle/masks.ts`).",
     "Invalid input on which Apache hangs, closes the connection or fails over gets a response, and an error message over 32 KiB is shortened. A few values that Apache accepts are rejected, such as the quota address `127.9` (`otherwise` in `compat-tests/apache/oracle/invalid/`).",
   ],
   Transactions: [
@@ -95,7 +95,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
   "Leader election and reassignment": [
     "Brokers that advertise the same host names get no two replicas of a new partition if another host can take one. Apache considers only racks.",
     "A replica that is reassigned away also leaves the eligible leader replicas (KIP-966). Apache keeps it, which can leave the partition leaderless.",
-    "After all replicas have crashed, and in an unclean election, the replica with the most recent log is elected. Apache elects the last leader or the first running replica.",
+    "After all replicas have crashed, and in an unclean election, the best log is elected, which means that the replica with the most recent log leads. Apache elects the last leader or the first running replica.",
     "Before a follower truncates records that its leader lacks, it [keeps a copy](recovery.md#records-that-were-set-aside), and a voter with an empty disk does not vote for a candidate whose log may be behind.",
     "UnregisterController rejects a voter with INVALID_REQUEST. Apache rejects it only after 4.4.",
     "A new transaction coordinator recognizes a repeated InitProducerId. Apache does so only after 4.4.",
