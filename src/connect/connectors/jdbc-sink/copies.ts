@@ -217,9 +217,9 @@ export class Copies {
   }
 
   /**
-   * Call it before a record is written to a table that this task has not cached. If the table is missing from the
-   * database although the sink has read records for it before, the table is marked as incomplete, because a new table
-   * would lack those rows.
+   * Call it before a record is written to a table whose state this task has not loaded. If the table is missing from
+   * the database although the sink has read records for it before, the table is marked as incomplete, because a new
+   * table would lack those rows.
    */
   async checkTable(change: Change, state: StoredCopy | null): Promise<void> {
     if (!change.isCaptured || change.kind !== "write" || !this.#options.createsTables) return;

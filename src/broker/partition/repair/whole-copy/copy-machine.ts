@@ -2,8 +2,9 @@
  * Decides the steps by which a replica replaces its faulty log by a new copy from the leader (ADR 78). It is a pure
  * function of the repair's state and an event.
  *
- * 1. When its disk has room for one more repair, the replica stops fetching, and reports its log directory as lost
- *    (KIP-858). The controller then takes its leadership, removes it from the ISR and does not elect it.
+ * 1. When its disk has the free space, and fewer than four copies are running on it, the replica stops fetching, and
+ *    reports its log directory as lost (KIP-858). The controller then takes its leadership, removes it from the ISR
+ *    and does not elect it.
  * 2. It renames its old log (the *former files*), and fetches into an empty log (the *copy*) like any new replica.
  * 3. When the copy has caught up, it deletes the former files, and reports its real log directory.
  *
