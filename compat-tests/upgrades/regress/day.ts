@@ -208,11 +208,11 @@ export async function runDay(deployment: UsedDeployment, releases: DayReleases, 
     result.kinds = problems.map((text) => text.split(":")[0] as string);
     begin("failover");
     if (deployment.standby !== undefined) Object.assign(result.counts.day, await audit.ofMirror(deployment.standby));
+    begin("repeated requests");
+    Object.assign(result.counts, await measureLeaks(deployment));
     begin("budget");
     if (deployment.plan.hasBudget)
       result.counts.budget = { ...(await fillBudget(deployment, result.notes)), ...(await audit.ofCluster()) };
-    begin("repeated requests");
-    Object.assign(result.counts, await measureLeaks(deployment));
   } catch (error) {
     result.failure = `${step}: ${messageOf(error)}`;
   }

@@ -83,8 +83,9 @@ export class Ledger {
   async addRound(site: LedgerSite): Promise<void> {
     const round = ++this.#round;
     if (round === 1) await this.#createTopics(site);
-    await this.#writeRecords(site);
     await this.#writeTransactions(site);
+    // These come last, because a copy that lacks only the final ABORT marker would look complete.
+    await this.#writeRecords(site);
     for (const group of [`${KEPT}${round}`, `${KEPT}busy`])
       await this.commit(site.client, group, RECORDS_TOPIC, (partition) => round + partition);
     await this.#changeTopics(site);

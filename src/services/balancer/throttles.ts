@@ -2,8 +2,7 @@
  * The replication throttles of the balancer's moves. They are Kafka's own configs, with marks that brokers ignore, so
  * that any later process can tell them from an operator's and remove them:
  *
- * - A topic's lists of throttled replicas name, for each moving partition, also the broker `MARK`, which does not
- * exist.
+ * - A topic's lists of throttled replicas name, for each moving partition, also the broker `MARK`, which does not exist.
  * - They name the partition `MARK` while the topic's minimum ISR is lowered.
  * - The rates are set for all brokers at once, and written with a leading "+".
  */
