@@ -25,22 +25,56 @@ export function processSeconds(pid: number): number {
   return userSeconds + systemSeconds;
 }
 
-/** Of the process's main thread. */
-export const mainThreadSeconds = (pid: number): number =>
-  Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, "utf8"), 10) / 1e9;
+const runSecondsIn = (thread: string): number => Number.parseInt(readFileSync(`${thread}/schedstat`, "utf8"), 10) / 1e9;
 
-/** How often the process's present threads have gone to sleep. */
-export function wakeUpsOf(pid: number): number {
+/** Of the process's main thread. */
+export const mainThreadSeconds = (pid: number): number => runSecondsIn(`/proc/${pid}/task/${pid}`);
+
+/** `measure` gets each present thread's folder in /proc. */
+function sumOverThreads(pid: number, measure: (thread: string) => number): number {
   let sum = 0;
-  for (const thread of readdirSync(`/proc/${pid}/task`)) {
+  for (const id of readdirSync(`/proc/${pid}/task`)) {
     try {
-      const status = readFileSync(`/proc/${pid}/task/${thread}/status`, "utf8");
-      sum += Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(status)?.[1]);
+      sum += measure(`/proc/${pid}/task/${id}`);
     } catch {
       // the thread has just ended
     }
   }
   return sum;
+}
+
+/**
+ * Of a JVM's just-in-time compiler threads, and 0 for any other process. On two cores a JVM keeps its two such threads.
+ * On more cores it starts and ends further ones, and the time of a thread that has ended is missing.
+ */
+export const jvmCompilerSeconds = (pid: number): number =>
+  sumOverThreads(pid, (thread) =>
+    /^C[12] CompilerThre/.test(readFileSync(`${thread}/comm`, "utf8")) ? runSecondsIn(thread) : 0,
+  );
+
+/** How often the process's present threads have gone to sleep. */
+export const wakeUpsOf = (pid: number): number =>
+  sumOverThreads(pid, (thread) =>
+    Number(/^voluntary_ctxt_switches:\s+(\d+)/m.exec(readFileSync(`${thread}/status`, "utf8"))?.[1]),
+  );
+
+export interface CpuUsed {
+  /** Of all threads. */
+  readonly seconds: number;
+  readonly mainThreadSeconds: number;
+  /** The part of `seconds` that a JVM spent compiling, which falls as it warms up. 0 without a JVM. */
+  readonly compilerPercent: number;
+}
+
+/** Returns a function that gives the CPU time which the processes have used together since this call. */
+export function watchCpu(pids: readonly number[]): () => CpuUsed {
+  const sum = (of: (pid: number) => number): number => pids.reduce((total, pid) => total + of(pid), 0);
+  const [all, main, compiler] = [sum(processSeconds), sum(mainThreadSeconds), sum(jvmCompilerSeconds)];
+  return () => {
+    const seconds = sum(processSeconds) - all;
+    const compilerPercent = (100 * (sum(jvmCompilerSeconds) - compiler)) / seconds || 0;
+    return { seconds, mainThreadSeconds: sum(mainThreadSeconds) - main, compilerPercent };
+  };
 }
 
 export function residentMb(pid: number): number {

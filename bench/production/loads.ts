@@ -2,7 +2,7 @@
 import { createReplicatedTopic, replicatedEndOffsets } from "../admin.ts";
 import { discardTopic } from "../deployment.ts";
 import { startFloor } from "../floors.ts";
-import { mainThreadSeconds, processSeconds } from "../measure.ts";
+import { watchCpu } from "../measure.ts";
 import type { Job, Result } from "../processes/load.ts";
 import type { SteadyJob, SteadyResult } from "../processes/steady.ts";
 import { generate } from "../subject.ts";
@@ -48,6 +48,8 @@ export interface LoadFigures {
   readonly cpuMicros: number;
   /** The same of the main threads, which for Apache Kafka do nothing. */
   readonly loopMicros: number;
+  /** The part of `cpuMicros` in a JVM's compiler threads. */
+  readonly compilerPercent: number;
   readonly recordsPerSecond: number;
   /** With its share of the batch's header. */
   readonly recordBytes?: number;
@@ -64,18 +66,21 @@ async function withCpu<Outcome extends Pick<Result, "records" | "errors">>(
   pids: readonly number[],
   script: string,
   job: Job | SteadyJob,
-): Promise<Outcome & Pick<LoadFigures, "cpuMicros" | "loopMicros">> {
-  const sum = (of: (pid: number) => number): number => pids.reduce((total, pid) => total + of(pid), 0);
-  const [cpuBefore, loopBefore] = [sum(processSeconds), sum(mainThreadSeconds)];
+): Promise<Outcome & { cost: Pick<LoadFigures, "cpuMicros" | "loopMicros" | "compilerPercent"> }> {
+  const cpuUsed = watchCpu(pids);
   const outcome = await generate<Outcome>(script, job);
-  const [cpu, loop] = [sum(processSeconds) - cpuBefore, sum(mainThreadSeconds) - loopBefore];
+  const { seconds, mainThreadSeconds, compilerPercent } = cpuUsed();
   if (outcome.errors > 0) throw new Error(`${job.topic}: ${outcome.errors} responses with an error`);
-  return { ...outcome, cpuMicros: (cpu * 1e6) / outcome.records, loopMicros: (loop * 1e6) / outcome.records };
+  const forRecord = (total: number): number => (total * 1e6) / outcome.records;
+  return {
+    ...outcome,
+    cost: { cpuMicros: forRecord(seconds), loopMicros: forRecord(mainThreadSeconds), compilerPercent },
+  };
 }
 
 async function saturate(pids: readonly number[], job: Job): Promise<{ records: number; figures: LoadFigures }> {
-  const { records, bytes, seconds, cpuMicros, loopMicros } = await withCpu<Result>(pids, "load.ts", job);
-  const figures = { cpuMicros, loopMicros, recordsPerSecond: records / seconds, recordBytes: bytes / records };
+  const { records, bytes, seconds, cost } = await withCpu<Result>(pids, "load.ts", job);
+  const figures = { ...cost, recordsPerSecond: records / seconds, recordBytes: bytes / records };
   return { records, figures };
 }
 
@@ -129,12 +134,11 @@ export class LoadRunner {
     const requests = { connections: NODES, inFlight: 5, partitionsPerRequest: 10, valueBytes: 1_000 };
     const pace = { recordsPerSecond: STEADY_RECORDS_PER_SECOND, ...times };
     const job: SteadyJob = { ...requests, ...pace, ...application, leaders, topic, partitions: STEADY_PARTITIONS };
-    const { records, seconds, acknowledged, consumed, ...cpu } = await withCpu<SteadyResult>(pids, "steady.ts", job);
+    const { records, seconds, acknowledged, consumed, cost } = await withCpu<SteadyResult>(pids, "steady.ts", job);
     await this.checkAdded(topic, STEADY_PARTITIONS, records);
     await this.discard(topic);
     return {
-      cpuMicros: cpu.cpuMicros,
-      loopMicros: cpu.loopMicros,
+      ...cost,
       recordsPerSecond: records / seconds,
       acknowledgedP50Ms: acknowledged.p50Ms,
       acknowledgedP99Ms: acknowledged.p99Ms,

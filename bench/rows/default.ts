@@ -7,7 +7,7 @@ import { codecs } from "../../protocol/records/codecs.ts";
 import { createReplicatedTopic } from "../admin.ts";
 import { checkRecordCount, type Deployment, discardTopic, sustained } from "../deployment.ts";
 import { startFloor } from "../floors.ts";
-import { mainThreadSeconds, usageOf } from "../measure.ts";
+import { watchCpu } from "../measure.ts";
 import type { Job, Result } from "../processes/load.ts";
 import { atLeast, type Column, type DeploymentRow, type Figures } from "../row.ts";
 import { FLUSHED, generate, UNFLUSHED } from "../subject.ts";
@@ -86,6 +86,7 @@ const otherColumns: readonly Column[] = [
   { key: "syncSeconds", title: "final sync, s" },
   { key: "cpuPerGb", title: "broker CPU s/GB" },
   { key: "loopShare", title: "% of that on the main thread" },
+  { key: "compilerPercent", title: "% of that in a JVM's compiler threads" },
   { key: "busyCores", title: "busy cores, brokers and client" },
 ];
 
@@ -180,12 +181,10 @@ async function timed(
   pids: readonly number[],
   { isLong }: Plan,
 ): Promise<{ result: Result; figures: Figures }> {
-  const sum = (of: (pid: number) => number) => pids.reduce((total, pid) => total + of(pid), 0);
-  const cpuNow = () => sum((pid) => usageOf(pid).userSeconds + usageOf(pid).systemSeconds);
-  const [before, loopBefore] = [cpuNow(), sum(mainThreadSeconds)];
+  const cpuUsed = watchCpu(pids);
   const { result, syncSeconds } =
     job.kind === "produce" ? await sustained(checked(job), !isLong) : { result: await checked(job), syncSeconds: 0 };
-  const cpuSeconds = cpuNow() - before;
+  const { seconds: cpuSeconds, mainThreadSeconds, compilerPercent } = cpuUsed();
   const { records, bytes, p50Ms, p99Ms } = result;
   const seconds = result.seconds + syncSeconds;
   const figures = {
@@ -195,7 +194,8 @@ async function timed(
     p99Ms,
     syncSeconds,
     cpuPerGb: cpuSeconds / (bytes / 1e9),
-    loopShare: (100 * (sum(mainThreadSeconds) - loopBefore)) / cpuSeconds || Number.NaN, // a JVM's sleeps
+    loopShare: (100 * mainThreadSeconds) / cpuSeconds || Number.NaN, // a JVM's sleeps
+    compilerPercent,
     busyCores: (cpuSeconds + result.cpuSeconds) / result.seconds,
   };
   return { result, figures };

@@ -5,8 +5,8 @@
 import { createReplicatedTopic } from "../admin.ts";
 import { checkRecordCount, type Deployment, discardTopic } from "../deployment.ts";
 import { startFloorForJava } from "../floors.ts";
-import { usageOf } from "../measure.ts";
-import { atLeast, type DeploymentRow, type Figures } from "../row.ts";
+import { watchCpu } from "../measure.ts";
+import { atLeast, type Column, type DeploymentRow, type Figures } from "../row.ts";
 import { consumerPerfTest, numberIn, tool } from "./stock.ts";
 
 const RECORDS = 250_000;
@@ -14,17 +14,24 @@ const RECORDS = 250_000;
 const WARM_UP_RECORDS_PER_SECOND = 30_000;
 
 async function produce(bootstrap: string, topic: string, records: number, pids: readonly number[]): Promise<Figures> {
-  const cpuNow = () => pids.map(usageOf).reduce((sum, each) => sum + each.userSeconds + each.systemSeconds, 0);
-  const before = cpuNow();
+  const cpuUsed = watchCpu(pids);
   const args = ["--bootstrap-server", bootstrap, "--topic", topic, "--num-records", String(records)];
   const output = await tool("ProducerPerformance", [...args, "--record-size", "1000", "--throughput", "-1"]);
   const sent = numberIn(output, /(\d+) records sent/);
   if (sent !== records) throw new Error(`${topic}: ${sent} of ${records} records were acknowledged`);
+  const { seconds: cpuSeconds, compilerPercent } = cpuUsed();
   return {
     recordsPerSecond: numberIn(output, /([\d.]+) records\/sec/),
     p99Ms: numberIn(output, /(\d+) ms 99th/),
-    cpuSeconds: cpuNow() - before,
+    cpuSeconds,
+    compilerPercent,
   };
+}
+
+async function consume(bootstrap: string, topic: string, records: number, pids: readonly number[]): Promise<Figures> {
+  const cpuUsed = watchCpu(pids);
+  const consumed = await consumerPerfTest(bootstrap, topic, records);
+  return { consumed, consumedCompilerPercent: cpuUsed().compilerPercent };
 }
 
 async function measure(deployment: Deployment, topic: string, partitions: number): Promise<Figures> {
@@ -34,7 +41,7 @@ async function measure(deployment: Deployment, topic: string, partitions: number
   await createReplicatedTopic(brokers, topic, partitions, topicConfigs);
   const produced = await produce(bootstrap, topic, records, pids);
   await checkRecordCount(deployment, topic, partitions, records);
-  const consumed = brokers.length === 1 ? { consumed: await consumerPerfTest(bootstrap, topic, records) } : {};
+  const consumed = brokers.length === 1 ? await consume(bootstrap, topic, records, pids) : {};
   await discardTopic(deployment, topic);
   return { ...produced, ...consumed };
 }
@@ -47,6 +54,12 @@ async function measureFloor(partitions: number, replicas: number): Promise<Figur
     await dispose();
   }
 }
+
+const ONE_NODE_COLUMNS: readonly Column[] = [
+  { key: "compilerPercent", title: "% of that in a JVM's compiler threads" },
+  { key: "consumed", title: "consumed records/s", aim: atLeast(1) },
+  { key: "consumedCompilerPercent", title: "% of the broker's CPU in a JVM's compiler threads, while consuming" },
+];
 
 function rowOf(nodes: 1 | 3, partitions: number): DeploymentRow {
   const load = `250,000 records of 1 KB, ${partitions === 1 ? "1 partition" : `${partitions} partitions`}`;
@@ -68,7 +81,7 @@ function rowOf(nodes: 1 | 3, partitions: number): DeploymentRow {
       { key: "recordsPerSecond", title: "produced records/s", ...aim },
       { key: "p99Ms", title: "p99 ms, with the wait in the producer's buffer" },
       { key: "cpuSeconds", title: "broker CPU s while producing" },
-      ...(nodes === 1 ? [{ key: "consumed", title: "consumed records/s", aim: atLeast(1) }] : []),
+      ...(nodes === 1 ? ONE_NODE_COLUMNS : []),
     ],
     measureDeployed: (deployment, topic) => measure(deployment, topic, partitions),
     measureFloor: () => measureFloor(partitions, nodes),
