@@ -18,10 +18,8 @@ const USES = {
     replay: inPage("production-cluster", "odradek init"),
   },
   "The verdict": { gate: true, replay: inPage("production-cluster", "odradek status") },
-  "the disk budget": {
-    gate: inSeed(({ hasBudget }) => hasBudget),
-    replay: inSections("balancing") && inSections("disk-space"),
-  },
+  Balancing: { replay: inSections("balancing") },
+  "The disk budget": { gate: inSeed(({ hasBudget }) => hasBudget) },
   "A running mirror": { gate: inSeed(({ hasMirror }) => hasMirror) },
   "Backup and restore": {
     gate: inSeed(({ steps }) => steps.includes("backup")),
