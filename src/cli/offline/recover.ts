@@ -1,9 +1,11 @@
 /** `odradek recover DIR`: replays a log directory's journal, and completes its splits. Exit 0 done, 1 not done. */
 
 import { type Clock, type Disk, DiskError, type Logger } from "../../../base/ports.ts";
+import { KafkaError } from "../../../protocol/errors.ts";
 import { isControl, isTransactional, magic, producerId } from "../../../protocol/records/batch.ts";
 import { controlTypes } from "../../../protocol/records/builder.ts";
 import { readRecords } from "../../../protocol/records/cursor.ts";
+import { readLegacyRecords } from "../../../protocol/records/legacy.ts";
 import { parseLogDirectoryName } from "../../../storage/files/names.ts";
 import { journalPaths } from "../../../storage/journal/read.ts";
 import { describeReplay, replayJournal } from "../../../storage/journal/replay.ts";
@@ -88,18 +90,26 @@ function printLost(disk: Disk, path: string, terminal: RecoverParts["terminal"])
     terminal.printError(`${path} has no skipped journal, and no records that were set aside.\n`);
     return 1;
   }
-  for (const { log, bytes } of journals.values().flatMap((each) => lostBatches(disk, path, [each], () => true))) {
-    if (!isMarker(bytes)) printBatch(terminal, log, bytes, {});
-  }
   let exitCode = 0;
+  const omit = (log: string, what: string, cause = ""): void => {
+    terminal.printError(`${path}/${log} has ${what}, which is not printed${cause}.\n`);
+    exitCode = 1;
+  };
+  const print = (log: string, bytes: Uint8Array, more: object): void => {
+    try {
+      printBatch(terminal, log, bytes, more);
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error;
+      omit(log, "a batch that cannot be decoded", `: ${error.message}`);
+    }
+  };
+  for (const { log, bytes } of journals.values().flatMap((each) => lostBatches(disk, path, [each], () => true))) {
+    if (!isMarker(bytes)) print(log, bytes, {});
+  }
   for (const { name, kind } of copies) {
     for (const bytes of batchesSetAside(disk, `${path}/${name}`)) {
-      if (bytes !== null && isIntact(bytes, 0))
-        printBatch(terminal, name, bytes, { setAside: kind, ...transactionOf(bytes) });
-      else {
-        terminal.printError(`${path}/${name} has a corrupt or incomplete batch, which is not printed.\n`);
-        exitCode = 1;
-      }
+      if (bytes !== null && isIntact(bytes, 0)) print(name, bytes, { setAside: kind, ...transactionOf(bytes) });
+      else omit(name, "a corrupt or incomplete batch");
     }
   }
   return exitCode;
@@ -119,7 +129,8 @@ function transactionOf(bytes: Uint8Array): object {
 function printBatch(terminal: RecoverParts["terminal"], log: string, bytes: Uint8Array, more: object): void {
   const base64 = (bytes: Uint8Array | null): string | null => bytes && Buffer.from(bytes).toString("base64");
   const { topic, partition } = parseLogDirectoryName(log) ?? {};
-  for (const { offset, timestamp, key, value, headers } of readRecords(bytes)) {
+  const records = magic(bytes, 0) < 2 ? readLegacyRecords(bytes) : readRecords(bytes);
+  for (const { offset, timestamp, key, value, headers } of records) {
     const named = headers.map((header) => ({ key: header.key, value: base64(header.value) }));
     const content = isMarker(bytes) ? {} : { key: base64(key), value: base64(value), headers: named };
     terminal.print(`${JSON.stringify({ topic, partition, offset, timestamp, ...content, ...more })}\n`);
