@@ -9,8 +9,10 @@ import { run } from "../../../tests/harness/process.ts";
 import { until } from "../../../tests/harness/wait.ts";
 
 const BROKERS = "kafka1:9092,kafka2:9092,kafka3:9092";
+/** `startLoad` writes its file. */
+export const kcat = ["kcat", "-F", "kcat.conf", "-b", BROKERS];
 
-/** `user` is the output of 0.9's `users add --json`. Its files go into the working directory. */
+/** `user` is the output of `users add --json`. Its files go into the working directory. */
 export function startLoad(user: { ca: string; java: string; librdkafka: string }) {
   writeFileSync("ca.pem", user.ca);
   writeFileSync("java.properties", `${user.java}\nbootstrap.servers=${BROKERS}\n`);
@@ -38,7 +40,7 @@ export function startLoad(user: { ca: string; java: string; librdkafka: string }
   let billing = startBilling();
 
   async function read(topic: string, format: string): Promise<string[]> {
-    const { stdout } = await run(["kcat", "-F", "kcat.conf", "-b", BROKERS, "-Ceq", "-t", topic, "-f", `${format}\n`]);
+    const { stdout } = await run([...kcat, "-Ceq", "-t", topic, "-f", `${format}\n`]);
     return stdout.split("\n").filter(Boolean).sort();
   }
 

@@ -1,4 +1,4 @@
-/** Types the commands of docs/upgrade.md. It runs in namespaces of its own, with the directory of `prepareNpm`. */
+/** Types docs/upgrade.md for 0.9 and npm. It runs in namespaces of its own, with the directory of `prepareNpm`. */
 import assert from "node:assert/strict";
 import { appendFileSync } from "node:fs";
 import { version } from "../../../package.json";
@@ -18,9 +18,9 @@ import {
   untilWell,
   values,
 } from "../../../tests/docs/production-cluster/site.ts";
-import type { Machine } from "../../../tests/harness/machines.ts";
 import { startReceiver } from "../../../tests/harness/webhook-receiver.ts";
 import { startLoad } from "./load.ts";
+import { buildUsedCluster, checkJournal, expectWell, storedState } from "./used-cluster.ts";
 
 /** The nine installs alone take ten minutes of one slow core. */
 const LIFETIME_S = 1_400;
@@ -31,52 +31,6 @@ values.set("VERSION", version);
 const [restart] = blocksOf(sectionOf("upgrade", "Rolling restarts"), "sh");
 const [upgrade] = blocksOf(sectionOf("upgrade", "Upgrade"), "sh");
 const [adaptBackup, disableWorker, goBack] = blocksOf(sectionOf("upgrade", "Go back to 0.9"), "sh");
-
-/** Returns the application's user. The machine kafkaN has node N. */
-async function buildOldCluster() {
-  const install = `cp -r /opt/node/cache .npm && cp /opt/node/npmrc .npmrc && cp /opt/node/*.tgz . &&
-    npm install -g odradek-${OLD}.tgz`;
-  await Promise.all(machines.map((machine) => enter(machine, install)));
-  await enter(kafka1, "odradek init --service");
-  const user = await enter(kafka1, "odradek users add shop --preset producer --preset consumer --prefix shop. --json");
-  for (const topic of ["orders", "bills"])
-    await enter(kafka1, `odradek topics --create --topic shop.${topic} --partitions 3`);
-  await enter(kafka1, "odradek console-producer --topic shop.early < /etc/hosts");
-  await enter(kafka1, "odradek console-consumer --topic shop.early --group archive --from-beginning --max-messages 3");
-  for (const machine of [kafka2, kafka3]) {
-    await enter(kafka1, "odradek invite");
-    await enter(machine, "odradek join TOKEN --service");
-  }
-  await enter(kafka1, "odradek cluster grow");
-  return JSON.parse(user);
-}
-
-async function registry({ ca, password }, path: string, body?: object): Promise<unknown> {
-  const headers = { "content-type": "application/json", authorization: `Basic ${btoa(`shop:${password}`)}` };
-  const post = body && { method: "POST", body: JSON.stringify(body) };
-  const response = await fetch(`https://kafka2:8092/${path}`, { headers, tls: { ca }, keepalive: false, ...post });
-  assert.equal(response.status, 200);
-  return response.json();
-}
-
-const sortedLines = async (line: string): Promise<string[]> => (await enter(kafka1, line)).split("\n").sort();
-
-const storedState = async (user) => ({
-  users: await sortedLines("odradek configs --describe --entity-type users"),
-  acls: await sortedLines("odradek acls --list"),
-  offsets: await sortedLines("odradek consumer-groups --describe --group archive"),
-  schema: await registry(user, "subjects/shop.orders-value/versions/latest"),
-});
-
-/** As the command of that machine's release reports them. */
-async function expectWell(machine: Machine, releases: readonly string[]): Promise<void> {
-  await untilWell(machine);
-  const rows = (await enter(machine, "odradek status")).matchAll(/^\d +up .*? (\d+\.\d+\.\d\S*) /gm);
-  assert.deepEqual(
-    Array.from(rows, ([, release]) => release),
-    releases,
-  );
-}
 
 /** kafka1 has the new release, and kafka2 the old one. */
 async function checkMixedCluster(): Promise<void> {
@@ -138,18 +92,11 @@ async function runNightlyBackup(): Promise<void> {
   await enter(kafka2, `odradek backup --from ${BACKUPS} --verify`);
 }
 
-async function checkJournal(machine: Machine): Promise<void> {
-  const lines = (await enter(machine, "journalctl -u 'odradek*' -o cat")).split("\n");
-  assert(lines.some((line) => line.startsWith("Stopped odradek.service")));
-  assert.deepEqual(
-    lines.filter((line) => /Main process exited|Failed with result|Scheduled restart| error \[/.test(line)),
-    [],
-  );
-}
-
 async function upgradeAndGoBack(): Promise<void> {
-  const user = await buildOldCluster();
-  await registry(user, "subjects/shop.orders-value/versions", { schema: '"string"' });
+  const install = `cp -r /opt/node/cache .npm && cp /opt/node/npmrc .npmrc && cp /opt/node/*.tgz . &&
+    npm install -g odradek-${OLD}.tgz`;
+  await Promise.all(machines.map((machine) => enter(machine, install)));
+  const user = await buildUsedCluster();
   process.chdir(process.argv[2]);
   using load = startLoad(user);
   using receiver = startReceiver(HUB);

@@ -1,7 +1,8 @@
-/** Packs the package, and installs it as a user would. */
-import { realpathSync } from "node:fs";
+/** Builds the package or the binary, and installs it as a user would. */
+import { copyFileSync, realpathSync } from "node:fs";
 import { dirname } from "node:path";
 import { version } from "../../../package.json";
+import { buildBinary, hostTarget } from "../../../tools/build-binary.ts";
 import { folder, root, temporary } from "../../harness/place.ts";
 import { run } from "../../harness/process.ts";
 import { cachedFolder } from "../../harness/release-dependencies.ts";
@@ -17,16 +18,24 @@ export function installTarball(directory: string): Promise<void> {
   return shell(`npm pack --pack-destination ${directory} && ${install}`);
 }
 
-/** A folder in `.cache/` with the tarball that the commit's own `npm pack` makes. */
-function packRelease(commit: string): Promise<string> {
-  return cachedFolder("release-tarballs", commit, (path) =>
+/** A folder in `.cache/` with what `script` leaves in the parent of a checkout of the commit. */
+function buildRelease(kind: string, commit: string, script: string): Promise<string> {
+  return cachedFolder(kind, commit, (path) =>
     shell(
       `mkdir checkout; cd checkout; git -C ${root} archive --end-of-options ${commit} | tar -x
       npm ci --ignore-scripts --prefer-offline --no-audit --no-fund
-      npm pack --pack-destination ..; cd ..; rm -r checkout`,
+      ${script}; cd ..; rm -r checkout`,
       path,
     ),
   );
+}
+
+/** Gives the machines the binaries `odradek-released`, by the commit's own build, and `odradek-current`. */
+export async function prepareBinaries(directory: string, commit: string): Promise<void> {
+  const script = `npm run build:binary; mv build/odradek-${hostTarget} ../odradek`;
+  const bin = folder(directory, "npm/bin");
+  copyFileSync(`${await buildRelease("release-binaries", commit, script)}/odradek`, `${bin}/odradek-released`);
+  await buildBinary(hostTarget, `${bin}/odradek-current`);
 }
 
 /** Downloads the dependencies that a tarball does not bundle. Installing the tarball for that would take a minute. */
@@ -48,7 +57,7 @@ export async function prepareNpm(directory: string, commit: string): Promise<voi
   const prefix = folder(directory, "npm");
   await shell(`npm pack --pack-destination ${prefix}`);
   await shell(
-    `cp ${await packRelease(commit)}/*.tgz .
+    `cp ${await buildRelease("release-tarballs", commit, "npm pack --pack-destination ..")}/*.tgz .
     cp -r ${dirname(dirname(realpathSync(Bun.which("npm"))))} npm; mkdir bin; ln -s ../npm/bin/npm-cli.js bin/npm
     printf '%s\\n' registry=$(npm config get registry) offline=true audit=false update-notifier=false > npmrc`,
     prefix,
