@@ -6,6 +6,7 @@ import { cache } from "../place.ts";
 import type { Acknowledged, Read } from "./history.ts";
 
 export const LOAD_SOURCE = join(import.meta.dir, "Load.java");
+const LOG_CHARACTERS_KEPT = 4_000;
 
 export interface Target {
   readonly bootstrap: string;
@@ -24,7 +25,7 @@ export class LoadTool {
   /** Sends so many records a second, until it is stopped; `settings` are Java's own. */
   produce(to: Target, name: string, perSecond: number, settings: readonly string[] = []): Producer {
     const args = ["produce", to.bootstrap, to.topic, String(to.partitions), name, String(perSecond), ...settings];
-    return new Producer(this.spawn(args));
+    return new Producer(this.spawn(args, "pipe"));
   }
 
   /** Everything up to the ends of now. */
@@ -39,8 +40,8 @@ export class LoadTool {
     });
   }
 
-  private spawn(args: readonly string[]): Subprocess {
-    return Bun.spawn([...this.command(), ...args], { stdin: "pipe", stdout: "pipe", stderr: "ignore" });
+  private spawn(args: readonly string[], stderr: "pipe" | "ignore" = "ignore"): Subprocess {
+    return Bun.spawn([...this.command(), ...args], { stdin: "pipe", stdout: "pipe", stderr });
   }
 }
 
@@ -58,10 +59,21 @@ export class Producer {
   private readonly child: Subprocess;
   private readonly ended: Promise<void>;
   private readonly waiting = new Set<() => void>();
+  private lastLog = "";
 
   constructor(child: Subprocess) {
     this.child = child;
     this.ended = this.follow(child.stdout as ReadableStream<Uint8Array>);
+    const write = (chunk: Uint8Array): void => {
+      this.lastLog = `${this.lastLog}${Buffer.from(chunk)}`.slice(-LOG_CHARACTERS_KEPT);
+    };
+    if (child.stderr instanceof ReadableStream) void child.stderr.pipeTo(new WritableStream({ write }));
+  }
+
+  /** For the message of a failed test. */
+  describe(): string {
+    const last = JSON.stringify({ acknowledged: this.acknowledged.slice(-3), failed: this.failed.slice(-3) });
+    return `exit code ${this.child.exitCode}, ${last}\n${this.lastLog}`;
   }
 
   /** The next acknowledgement of a record in that partition (any, where null) after the time. */

@@ -38,11 +38,16 @@ const isInSync = async (node: ClusterNode): Promise<boolean> => {
 const allInSync = ({ nodes }: Cluster) =>
   until(async () => (await Promise.all(nodes.map(isInSync))).every(Boolean), 200);
 
-function goOn(clients: readonly Producer[]): Promise<unknown> {
+function goOn({ nodes }: Cluster, clients: readonly Producer[]): Promise<unknown> {
   const nowMs = Date.now();
   const hasGoneOn = ({ acknowledged }: Producer) =>
     PARTITIONS.every((index) => (acknowledged.findLast(({ partition }) => partition === index)?.atMs ?? 0) > nowMs);
-  return until(() => clients.every(hasGoneOn));
+  const details = () =>
+    [
+      ...clients.filter((client) => !hasGoneOn(client)).map((client) => `A stalled client: ${client.describe()}`),
+      ...nodes.map(({ id, output }) => `Node ${id}:\n${output.slice(-6_000)}`),
+    ].join("\n");
+  return until(() => clients.every(hasGoneOn), { details });
 }
 
 /** Copies the directory of a running node, and returns how to put that copy back. */
@@ -80,13 +85,13 @@ async function surviveBlackouts(fileSystem: FileSystem, rounds = ROUNDS): Promis
   const group = librdkafkaLoad.produce(target, "group", 1, ["session.timeout.ms=10000"]);
   const clients = [...producers, group];
   for (const client of clients) cleanup.push(() => client.kill());
-  await goOn(clients);
+  await goOn(cluster, clients);
 
   for (let round = 0; round < rounds; round++) {
     const fate = fates[round % 3];
     const victim = cluster.node(((round + Math.floor(round / 3)) % 3) + 1);
     const restore = fate === "returns from a snapshot" ? await snapshot(victim) : null;
-    await goOn(clients);
+    await goOn(cluster, clients);
     await allInSync(cluster);
     await Promise.all(nodes.map((node) => node.kill()));
     const cut = round % 2 === 1 ? devices : [];
@@ -99,7 +104,7 @@ async function surviveBlackouts(fileSystem: FileSystem, rounds = ROUNDS): Promis
     const committed = [...group.acknowledged];
     await Promise.all(nodes.flatMap((node) => (node === victim && fate === "stays away" ? [] : node.start())));
     const openMs = Date.now();
-    await goOn(producers);
+    await goOn(cluster, producers);
     const blackout = cut.length > 0 ? "power loss" : "kill -9";
     console.log(
       `${blackout}, node ${victim.id} ${fate}: writes went on ${Date.now() - openMs} ms after the logs were open`,
@@ -110,7 +115,7 @@ async function surviveBlackouts(fileSystem: FileSystem, rounds = ROUNDS): Promis
     const storedOf = (index: number) => Number(stored.partitions.find(({ partition }) => partition === index)?.offset);
     expect(committed.filter(({ partition, offset }) => !(offset <= storedOf(partition)))).toEqual([]);
     group.signal("SIGCONT");
-    await goOn(clients);
+    await goOn(cluster, clients);
     if (!victim.isRunning) await victim.start();
     await allInSync(cluster);
   }
