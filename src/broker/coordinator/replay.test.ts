@@ -23,19 +23,19 @@ describe("replay", () => {
     const shard = new ValuesShard();
     const entries = [legacy(7, "a", "1"), legacy(9, "b", "2")];
     const bytes = Uint8Array.from(entries.flatMap((each) => [...each]));
-    expect(replay(shard, bytes, 0, () => {})).toEqual({ nextOffset: 10, records: 2 });
+    expect(replay(shard, bytes, 0)).toEqual({ nextOffset: 10, records: 2 });
     expect(shard.state).toEqual({ a: "1@7", b: "2@9" });
   });
 
   test("skips the records below the start offset", () => {
     const shard = new ValuesShard();
     const records = ["a", "b", "c"].map((key) => ({ timestamp: 1, key: utf8.encode(key), value: utf8.encode("1") }));
-    expect(replay(shard, buildBatch(records), 2, () => {})).toEqual({ nextOffset: 3, records: 1 });
+    expect(replay(shard, buildBatch(records), 2)).toEqual({ nextOffset: 3, records: 1 });
     expect(Object.keys(shard.state)).toEqual(["c"]);
   });
 
   test("rejects a record without a key", () => {
     const bytes = buildBatch([{ timestamp: 1, key: null, value: utf8.encode("1") }]);
-    expect(() => replay(new ValuesShard(), bytes, 0, () => {})).toThrow("has no key");
+    expect(() => replay(new ValuesShard(), bytes, 0)).toThrow("has no key");
   });
 });

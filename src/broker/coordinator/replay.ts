@@ -13,12 +13,11 @@ export interface Replayed {
   readonly records: number;
 }
 
-/** Applies whole batches, a record in each step, and calls `applied` after each batch with the next offset. */
+/** Applies whole batches, a record in each step. */
 export function* replay<State, Event>(
   shard: Shard<State, Event>,
   bytes: Uint8Array,
   fromOffset: number,
-  applied: (nextOffset: number) => void,
 ): Steps<Replayed> {
   const cursor = new RecordCursor();
   const positions: number[] = [];
@@ -34,7 +33,6 @@ export function* replay<State, Event>(
       nextOffset = batch.baseOffset(bytes, at) + 1; // a legacy message set has its last offset in this field
       yield;
     }
-    applied(nextOffset);
   }
   return { nextOffset, records };
 }

@@ -258,6 +258,18 @@ describe("leading and losing a partition", () => {
     expect(world.logger.lines.some((line) => line.includes("from values-0: 40 records"))).toBe(true);
   });
 
+  test.each([1, 2, 4, 5])("a high watermark that catches up in read %d of 5 leaves the newest state", async (reads) => {
+    for (let i = 0; i < 5; i++) {
+      void world.put("a", `${i}`);
+      world.turn();
+    }
+    world.runtime.resign(0, 1);
+    world.published.length = 0;
+    world.log.forgetHighWatermark(reads);
+    await world.elect(2);
+    expect([world.committed(), world.published]).toEqual([{ a: "4@4" }, [{ a: "4@4" }]]);
+  });
+
   test("all loaded records are readable at once: the previous leader may have committed them", async () => {
     void world.put("a", "1");
     world.turn();

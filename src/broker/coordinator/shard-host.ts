@@ -253,10 +253,9 @@ export class ShardHost<State, Event, S extends Shard<State, Event>> {
     const isLong = writer.range(topic, this.partition).endOffset - offset > SHORT_LOAD_OFFSETS;
     if (isLong) await this.events.turnToLoad(this.loadEnded.promise);
     while (this.status === "loading") {
-      const { endOffset, highWatermark } = writer.range(topic, this.partition);
-      if (offset >= endOffset) break;
+      if (offset >= writer.range(topic, this.partition).endOffset) break;
       const bytes = await writer.read(topic, this.partition, offset, this.options.loadBytesMax());
-      const steps = replay(this.shard, bytes, offset, (nextOffset) => this.loadedTo(nextOffset, highWatermark));
+      const steps = replay(this.shard, bytes, offset);
       let step: IteratorResult<void, Replayed> | null = null;
       while (!step?.done) {
         await slices.next(); // also after the read, because fifty partitions may be loading
@@ -271,24 +270,19 @@ export class ShardHost<State, Event, S extends Shard<State, Event>> {
     return records;
   }
 
-  /** Tracks all loaded records above the high watermark as one pending write, which later operations wait for. */
-  private loadedTo(endOffset: number, highWatermark: number): void {
-    if (endOffset <= highWatermark) return;
-    this.written = [{ endOffset, state: this.shard.state, waiters: [], cancelTimeout: noop }];
-  }
-
   private activate(): void {
     const { writer, topic, clock } = this.options;
     this.status = "active";
     this.loadEnded.resolve();
     this.writtenState = this.shard.state;
     this.committedState = this.shard.state;
+    // The whole log counts as one pending write. Listeners and later operations wait until all of it is committed.
+    this.written = [{ endOffset: this.endOffset, state: this.writtenState, waiters: [], cancelTimeout: noop }];
     this.stopFollowing = writer.follow(topic, this.partition, {
       committed: (highWatermark) => this.commit(highWatermark),
       lost: () => this.lost(),
     });
     this.commit(writer.range(topic, this.partition).highWatermark);
-    if (this.written.length === 0) this.events.committed(this, this.committedState);
     const outcome = this.shard.loaded(clock.nowMs());
     this.applyEffects(outcome);
     this.hold(outcome, noop);
@@ -468,6 +462,7 @@ export class ShardHost<State, Event, S extends Shard<State, Event>> {
       this.written.shift();
       first.cancelTimeout();
       this.committedState = first.state;
+      assert(this.written.length > 0 || first.state === this.writtenState, "a committed log has the written state");
       hasAdvanced = true;
       for (const waiter of first.waiters) this.settle(waiter, null);
     }

@@ -65,7 +65,9 @@ async function snapshot(node: ClusterNode): Promise<() => void> {
 }
 
 async function surviveBlackouts(fileSystem: FileSystem, rounds = ROUNDS): Promise<void> {
-  const settings = { "min.insync.replicas": "2" };
+  // With small buffers the coordinators load as slowly as from long logs, so the high watermark advances meanwhile.
+  const buffers = { "offsets.load.buffer.size": "1", "transaction.state.log.load.buffer.size": "1" };
+  const settings = { "min.insync.replicas": "2", ...buffers };
   const cluster = await startCluster({ kind: "odradek", nodes: 3, late: [1, 2, 3], settings });
   const { nodes } = cluster;
   const devices = isLong && canHangDevices ? nodes.map(() => new LoopDevice(fileSystem)) : [];

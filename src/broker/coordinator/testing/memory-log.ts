@@ -20,6 +20,7 @@ export class MemoryLog implements PartitionWriter {
   /** The total number of appended batches. */
   appends = 0;
   private readonly held = new Map<number, Partition>();
+  private readsUntilCommit = 0;
 
   partitionCount(): number {
     return this.partitions;
@@ -54,6 +55,7 @@ export class MemoryLog implements PartitionWriter {
   }
 
   async read(_topic: string, partition: number, offset: number, bytesMax: number): Promise<Uint8Array> {
+    if (--this.readsUntilCommit === 0) this.commit();
     const read: number[] = [];
     for (const bytes of this.partition(partition).batches) {
       if (batch.lastOffset(bytes, 0) < offset) continue;
@@ -72,6 +74,12 @@ export class MemoryLog implements PartitionWriter {
       log.highWatermark = log.endOffset;
       for (const events of [...log.events]) events.committed(log.highWatermark);
     }
+  }
+
+  /** As on a new leader, the high watermark is at 0 until the followers fetch, which they do after so many reads. */
+  forgetHighWatermark(reads: number): void {
+    for (const log of this.held.values()) log.highWatermark = 0;
+    this.readsUntilCommit = reads;
   }
 
   /** Moves leadership to a replica that has only the committed records. */

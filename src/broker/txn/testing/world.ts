@@ -87,12 +87,17 @@ export class TransactionWorld extends CoordinatorWorld {
     this.coordinator = this.start();
   }
 
-  /** Loads a new coordinator from the committed part of the log. */
+  /** Loads a new coordinator from the committed part of the log. With faults, the high watermark lags meanwhile. */
   async restart(): Promise<void> {
     this.coordinator.close();
     this.log.truncate();
+    if (this.faults !== null) {
+      this.settings.loadBytes = 500 + this.faults.below(5_000);
+      this.log.forgetHighWatermark(1 + this.faults.below(10));
+    }
     this.coordinator = this.start();
     await this.load();
+    this.log.commit(); // a later restart must not lose what was committed before this one
   }
 
   protected override get led() {
