@@ -37,13 +37,16 @@ const message = (offset, magic, value, attributes = 0) =>
 test("records that were set aside are printed in every message format", async () => {
   const long = "x".repeat(100);
   const current = buildBatch([{ timestamp: 0, key: null, value: Buffer.from("new"), headers: [] }]);
-  new DataView(current.buffer, current.byteOffset).setBigInt64(0, 7n);
-  const { exitCode, records } = await print(message(5, 0, "short"), message(6, 1, long), current);
-  expect([exitCode, ...records]).toEqual([0, [5, "short"], [6, long], [7, "new"]]);
+  new DataView(current.buffer, current.byteOffset).setBigInt64(0, 9n);
+  const compressed = message(8, 1, Bun.gzipSync(Buffer.concat([message(0, 1, "a"), message(1, 1, "b")])), GZIP);
+  const { exitCode, records } = await print(message(5, 0, "short"), message(6, 1, long), compressed, current);
+  expect([exitCode, ...records]).toEqual([0, [5, "short"], [6, long], [7, "a"], [8, "b"], [9, "new"]]);
 });
 
 test("a batch that cannot be decoded is reported, and the others are printed", async () => {
   const { exitCode, errors, records } = await print(message(5, 1, "not gzip", GZIP), message(6, 1, "next"));
   expect([exitCode, ...records]).toEqual([1, [6, "next"]]);
-  expect(errors.join()).toMatch(/t-0\.committed.* has a batch that cannot be decoded, which is not printed: /);
+  expect(errors.join()).toMatch(
+    /t-0\.committed.* has a batch at offset 5 that cannot be decoded, which is not printed: /,
+  );
 });

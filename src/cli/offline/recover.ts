@@ -2,7 +2,7 @@
 
 import { type Clock, type Disk, DiskError, type Logger } from "../../../base/ports.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
-import { isControl, isTransactional, magic, producerId } from "../../../protocol/records/batch.ts";
+import { baseOffset, isControl, isTransactional, magic, producerId } from "../../../protocol/records/batch.ts";
 import { controlTypes } from "../../../protocol/records/builder.ts";
 import { readRecords } from "../../../protocol/records/cursor.ts";
 import { readLegacyRecords } from "../../../protocol/records/legacy.ts";
@@ -100,7 +100,7 @@ function printLost(disk: Disk, path: string, terminal: RecoverParts["terminal"])
       printBatch(terminal, log, bytes, more);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      omit(log, "a batch that cannot be decoded", `: ${error.message}`);
+      omit(log, `a batch at offset ${baseOffset(bytes, 0)} that cannot be decoded`, `: ${error.message}`);
     }
   };
   for (const { log, bytes } of journals.values().flatMap((each) => lostBatches(disk, path, [each], () => true))) {
