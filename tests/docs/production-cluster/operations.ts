@@ -72,6 +72,27 @@ async function replaceCa(): Promise<void> {
   assert(await works("both"));
 }
 
+/** A topic whose replicas avoid node 3 must get its share there, and keep its records. */
+async function balance(): Promise<void> {
+  const topic = "--topic lopsided";
+  await enter(
+    kafka2,
+    `set -e; odradek topics --create ${topic} --replica-assignment 1:2,1:2,1:2,2:1,2:1,2:1
+    seq 600 | sed 's/.*/&\t&/' | odradek console-producer ${topic} --reader-property parse.key=true`,
+  );
+  const fields = ["partition", "offset"].map((field) => `--formatter-property print.${field}=true`).join(" ");
+  const read = `odradek console-consumer ${topic} --from-beginning --max-messages 600 --timeout-ms 60000 ${fields} | sort`;
+  const before = await enter(kafka2, read);
+  assert.equal(before.trimEnd().split("\n").length, 600);
+  const printed = await enter(kafka2, `set -e\n${scriptsOf("balancing", "Balance the cluster").join("\n")}`);
+  assert.match(printed, /^lopsided-\d/m);
+  const described = await enter(kafka2, `odradek topics --describe ${topic}`);
+  assert.equal(described.match(/Isr: (3,\d|\d,3)\s/g)?.length, 4, described);
+  assert.match(await enter(kafka2, "odradek balance"), /The cluster is balanced/);
+  assert.equal(await enter(kafka2, read), before);
+  await enter(kafka2, `odradek topics --delete ${topic}`);
+}
+
 await onMachines(process.argv[2], async () => {
   await buildCluster();
   await check("this machine is the default", async () => {
@@ -80,6 +101,7 @@ await onMachines(process.argv[2], async () => {
     assert.match(stdout + stderr, /^Error: .*with sudo/);
   });
   await check("users", users);
+  await check("balancing", balance);
 
   values.set("s3://bucket/kafka", "./copy");
   for (const [page, ...titles] of GENERAL_SECTIONS) {
