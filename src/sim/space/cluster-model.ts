@@ -193,11 +193,14 @@ class ClusterBudgetRun {
     await this.#console.stop();
     this.#assigned.isStalled = false;
     for (const group of [this.#billing, this.#analytics]) if (group.members.length === 0) await group.join();
+    const movedMs = this.#movedMs;
     await world.sleep(Math.max(RESUME_MS, this.#movedUntilMs - world.nowMs));
     const producer = this.#producers.get(BACKLOG) as BudgetProducer;
     const wantedBytes = producer.writtenBytes + BUDGET_BYTES / 2;
     await world.sleep(25_000);
-    if (producer.writtenBytes < wantedBytes) world.fail("D5 writes go on", JSON.stringify(this.#findings()));
+    if (producer.writtenBytes >= wantedBytes) return;
+    if (this.#movedMs !== movedMs) return this.#release();
+    world.fail("D5 writes go on", JSON.stringify(this.#findings()));
   }
 
   #findings(): ReturnType<typeof spaceRules> {
@@ -229,10 +232,18 @@ class ClusterBudgetRun {
     }
   }
 
+  #backlogLeaders(): string {
+    return PARTITIONS.map((partition) => this.#cluster.site.leader(BACKLOG, partition)?.role.leader).join();
+  }
+
   async #watch(): Promise<void> {
     const { site, world } = this.#cluster;
     const readers = [this.#billing, this.#analytics, this.#console, this.#assigned, this.#slow];
+    let leaders = this.#backlogLeaders();
     for (; ; await world.sleep(100)) {
+      // Minutes after a restart, the controller elects the preferred leaders by itself.
+      if (leaders !== this.#backlogLeaders()) this.#movedMs = this.#changedMs = world.nowMs;
+      leaders = this.#backlogLeaders();
       const replicas = TOPICS.flatMap((topic) => PARTITIONS.flatMap((partition) => site.replicas(topic, partition)));
       for (const { name, log } of replicas) {
         const reader = readers.find(({ needs }) => (needs.get(name) ?? Infinity) < log.logStartOffset);
