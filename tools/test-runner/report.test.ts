@@ -9,3 +9,10 @@ test.each([0, 60, 1_000])("a failure shows its cause once, before %d lines of lo
   expect(shown).toEndWith("(fail) the copy\n");
   expect(shown.split("\n").length).toBeLessThan(200);
 });
+
+test("a model's failure shows its seed, before a long history", () => {
+  const output = ["ModelFailure: Seed 35 failed", ...Array(100).fill("{ kind: 'wait' }"), "(fail) the model"].join(
+    "\n",
+  );
+  expect(failuresOf({ name: "model.test.ts", output })[0]).toContain("Seed 35");
+});

@@ -39,7 +39,7 @@ export function failuresOf({ name, output }: Result): string[] {
 /** The last lines. If the error's message begins before them, also its beginning, which names the cause. */
 function excerptOf(lines: readonly string[]): string[] {
   const tailStart = Math.max(0, lines.length - LINES_PER_FAILURE);
-  const errorStart = lines.findIndex((line) => /^(error|\w*Error): /.test(line));
+  const errorStart = lines.findIndex((line) => /^(error|\w*Error|ModelFailure): /.test(line));
   if (errorStart < 0 || errorStart >= tailStart) return lines.slice(tailStart);
   const headEnd = errorStart + LINES_PER_FAILURE;
   if (headEnd >= tailStart) return lines.slice(errorStart);
