@@ -20,6 +20,8 @@ describe.skipIf(!hasPostgres())("a worker whose JDBC sink's tables reject record
       "offset.flush.interval.ms": "20",
       "consumer.fetch.max.wait.ms": "20",
       "consumer.heartbeat.interval.ms": "50",
+      // A task that stops during its first JoinGroup has no id to leave with, and delays the next rebalance so long.
+      "consumer.session.timeout.ms": "6000",
       "consumer.metadata.max.age.ms": "200",
     };
     const worker = await startTestWorker({ brokers: broker.brokers, properties });

@@ -297,6 +297,7 @@ class Run {
     await this.#until(async () => {
       pauses = (await Promise.all(TABLES.map((table) => this.#pausesOf(table)))).flat();
       for (const event of pauses) await this.#checkPause(event);
+      await this.#checkHeld(pauses);
     });
     await this.#checkApplied(pauses);
     await this.#until(() => this.#checkCopies());
@@ -326,6 +327,19 @@ class Run {
       `A partition does not go on: ${JSON.stringify(event)} ${this.#warnings()}`,
     );
     this.#context.count(`paused for ${cause}`);
+  }
+
+  /** Without the mark, the sink may only have not read the record yet. Then it cannot notice that the record goes. */
+  async #checkHeld(pauses: readonly ShopEvent[]): Promise<void> {
+    const committed = await committedOffsets(this.#site.client, `connect-${this.#name}`);
+    for (const event of pauses) {
+      const { table, partition, offset } = event;
+      const own = committed.find((each) => each.topic === this.#topicOf(table) && each.partition === partition);
+      ok(
+        own?.offset === offset && own.metadata.includes("odradek_held"),
+        `No pause is stored: ${JSON.stringify(event)}`,
+      );
+    }
   }
 
   async #checkApplied(pauses: readonly ShopEvent[]): Promise<void> {
