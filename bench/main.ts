@@ -18,7 +18,7 @@ import { writeProductionTables } from "./production/table.ts";
 import { profileRows } from "./profile.ts";
 import { withPublishedRounds } from "./report/doc-tables.ts";
 import { rowTable, summary } from "./report/report.ts";
-import { checkCanAdd, isReplicated, keep, keptBeside, type Run, writeTables } from "./results.ts";
+import { checkCanAdd, keep, keptBeside, type Run, writeTables } from "./results.ts";
 import type { Measured, Row } from "./row.ts";
 import { backlogRows } from "./rows/backlog.ts";
 import { commandRows } from "./rows/command.ts";
@@ -142,7 +142,7 @@ function withoutOtherCommit(measured: Measured): Measured {
 async function main(): Promise<void> {
   if (jars(RELEASE) === null) throw new Error(`Apache Kafka ${RELEASE} is not here: npm run compat:setup`);
   const { rows: named, isHeadline } = chosen();
-  if (options["odradek-only"] && options.write && !named.every(({ name }) => isReplicated(name)))
+  if (options["odradek-only"] && options.write && !named.every(({ name }) => name.startsWith("replicated-")))
     throw new Error("The published tables need Apache: drop --odradek-only");
   const wanted = options["odradek-only"]
     ? named.map((row): Row => ("nodes" in row ? { ...row, withoutApache: true } : row))

@@ -43,22 +43,9 @@ const measuredOf = ({ run: _, failure, subjects, ...row }: Kept): Measured => ({
 const kept = (): Kept[] =>
   existsSync(store) ? (JSON.parse(readFileSync(store, "utf8")) as { rows: Kept[] }).rows : [];
 
-/** The manual shows these rows without Apache's figures. */
-export const isReplicated = (name: string): boolean => name.startsWith("replicated-");
-
-/** The kept rows of a group are all of one commit. */
-function groupOf(name: string): string {
-  if (isReplicated(name)) return "The table of three replicas";
-  if (name === "backlog") return "The backlog";
-  return name.startsWith("perf-test-") ? "Apache's perf tests" : "The other rows";
-}
-
-const sharesGroup = (name: string, names: readonly string[]): boolean =>
-  names.some((each) => groupOf(each) === groupOf(name));
-
 /** The kept rows that must be of the same commit as the named ones. */
 export const keptBeside = (names: readonly string[], rows: readonly Kept[] = kept()): Kept[] =>
-  rows.filter(({ name }) => sharesGroup(name, names) && !names.includes(name));
+  rows.filter(({ name }) => !names.includes(name));
 
 /** @throws unless the results are all of `commit`, so that a run of some rows cannot discard the others */
 export function checkCanAdd(commit: string, results: readonly { readonly run: Run }[]): void {
@@ -67,14 +54,9 @@ export function checkCanAdd(commit: string, results: readonly { readonly run: Ru
   throw new Error(`The kept figures are of commit ${other.run.commit}, not ${commit}: run --write without names first`);
 }
 
-/** Adds the rows of this run, and discards those of their groups from other commits. `order` names all rows. */
+/** Adds the rows of this run, and discards those of other commits. `order` names all rows. */
 export function keep(run: Run, found: readonly Measured[], order: readonly string[]): void {
-  const names = found.map(({ row }) => row.name);
-  const byName = new Map(
-    kept()
-      .filter((row) => row.run.commit === run.commit || !sharesGroup(row.name, names))
-      .map((row) => [row.name, row]),
-  );
+  const byName = new Map(kept().flatMap((row) => (row.run.commit === run.commit ? [[row.name, row]] : [])));
   for (const measured of found) byName.set(measured.row.name, keptOf(run, measured));
   const rows = order.flatMap((name) => byName.get(name) ?? []);
   mkdirSync(folder, { recursive: true });
@@ -117,16 +99,10 @@ export function writeTables(): string[] {
   return [...files.keys()];
 }
 
-/** One sentence, or one for each group of rows if they were not measured alike. */
 function environmentOf(rows: readonly Kept[]): string {
-  const sentenceOf = (some: readonly Kept[]): string => {
-    const distinct = (key: "machine" | "versions" | "commit") =>
-      [...new Set(some.map(({ run }) => run[key]))].join(" or ");
-    return `${distinct("versions")}, commit ${distinct("commit")}; cores: ${distinct("machine")}.`;
-  };
-  const groups = [...Map.groupBy(rows, ({ name }) => groupOf(name))];
-  if (new Set(groups.map(([, some]) => sentenceOf(some))).size === 1) return sentenceOf(rows);
-  return groups.map(([group, some]) => `- ${group}: ${sentenceOf(some)}`).join("\n");
+  const distinct = (key: "machine" | "versions" | "commit"): string =>
+    [...new Set(rows.map(({ run }) => run[key]))].join(" or ");
+  return `${distinct("versions")}, commit ${distinct("commit")}; cores: ${distinct("machine")}.`;
 }
 
 /** One line for each run that a row comes from. */

@@ -86,18 +86,26 @@ const keepsUp = (rounds: readonly Round[]): boolean =>
 /** The README's table. Lower is better in every row. */
 export function costTable(results: ProductionResults): string[] {
   const { secured, plaintext, apache, limit } = results;
-  const rowOf = (title: string, of: (system: SystemResults) => number, ofLimit = Number.NaN): string[] => {
+  const rowOf = (
+    title: string,
+    of: (system: SystemResults) => number,
+    load?: LoadName,
+    ofLimit = Number.NaN,
+  ): string[] => {
     const [ours, theirs] = [of(secured), apache === null ? Number.NaN : of(apache)];
-    return [title, figure(ours), figure(theirs), ratio(ours, theirs), figure(of(plaintext)), figure(ofLimit)];
+    const compiling = load === undefined ? Number.NaN : median(apache?.rounds, load, "compilerPercent");
+    const further = [of(plaintext), ofLimit, Math.round(compiling)];
+    return [title, figure(ours), figure(theirs), ratio(ours, theirs), ...further.map(figure)];
   };
   const cpu = (load: LoadName): string[] =>
     rowOf(
       `${loadTitles[load]}: CPU µs for a record`,
       ({ rounds }) => median(rounds, load, "cpuMicros"),
+      load,
       median(limit, load, "cpuMicros"),
     );
   const latency = (title: string, key: keyof LoadFigures): string[] =>
-    rowOf(title, ({ rounds }) => (keepsUp(rounds) ? median(rounds, "steady", key) : Number.NaN));
+    rowOf(title, ({ rounds }) => (keepsUp(rounds) ? median(rounds, "steady", key) : Number.NaN), "steady");
   const rows = [
     ...saturating.map(cpu),
     latency(`${loadTitles.steady}: ms until acknowledged, p50`, "acknowledgedP50Ms"),
@@ -106,7 +114,8 @@ export function costTable(results: ProductionResults): string[] {
     latency("The same until consumed, p99", "consumedP99Ms"),
     rowOf("Resident memory of a node, MB", ({ memoryMb }) => spreadOf(memoryMb).median),
   ];
-  const headings = ["Lower is better", "Odradek", "Apache", "Ratio", "Odradek in plaintext", "Limit with TLS"];
+  const others = ["Odradek in plaintext", "Limit with TLS", "Apache compiling, %"];
+  const headings = ["Lower is better", "Odradek", "Apache", "Ratio", ...others];
   return [...tableOf(headings, rows), "", methodOf(results)];
 }
 

@@ -25,8 +25,8 @@ test("a published figure names its durability mode, and Apache's columns hold on
   const unflushed = measured("page cache", { Apache: [100], "plain socket": [9000], Odradek: [200] });
   expect(line(unflushed, "others")).toBe("| Produce | no fsync | 200 | 100 | 2.00 |");
   const all = { Apache: [400], "Apache, flush.messages=1": [100], Odradek: [200], "Odradek, no fsync": [1200] };
-  expect(line(measured("synced", all), "headline")).toBe("| Produce | 200 | 400 | 0.50 | one round | 100 | 2.00 |");
-  expect(line(measured("synced", all), "throughput")).toBe("| Produce | 200 | 400 | 0.50 | 2.00 | 3.00 |  |");
+  expect(line(measured("synced", all), "headline")).toBe("| Produce | 200 | 400 | 0.50 | one round | 100 | 2.00 |  |");
+  expect(line(measured("synced", all), "throughput")).toBe("| Produce | 200 | 400 | 0.50 | 2.00 | 3.00 |  |  |");
 });
 
 test("the ceiling is the rate for each second of the event loop's CPU time", () => {
@@ -51,11 +51,23 @@ test("a run of some rows is not added to the figures of another commit", () => {
   expect(() => checkCanAdd("bbb", results)).toThrow("of commit aaa, not bbb");
 });
 
-test("the rows of Apache's tools and the other rows are measured again separately", () => {
-  const rows = ["default-16k", "default-lz4", "perf-test-1p", "perf-test-12p"].map((name) => ({ name }));
-  expect(keptBeside(["default-16k"], rows)).toEqual([{ name: "default-lz4" }]);
-  expect(keptBeside(["perf-test-1p"], rows)).toEqual([{ name: "perf-test-12p" }]);
-  expect(keptBeside(["perf-test-1p", "perf-test-12p"], rows)).toEqual([]);
+test("a run that repeats every kept row may be of a new commit", () => {
+  const rows = ["default-16k", "perf-test-1p"].map((name) => ({ name }));
+  expect(keptBeside(["default-16k"], rows)).toEqual([{ name: "perf-test-1p" }]);
+  expect(keptBeside(["default-16k", "perf-test-1p"], rows)).toEqual([]);
+});
+
+test("the README and the page on performance name one commit", () => {
+  const pages = ["README.md", "docs/performance.md"].map((name) => readFileSync(`${import.meta.dir}/../../${name}`));
+  expect([...new Set(pages.join().match(/(?<=commit )[\da-f]{7,}( or \w+)?/g))]).toHaveLength(1);
+});
+
+test("the share of the compilers is Apache's, in the same load", () => {
+  const figures = { rate: 1, consumed: 1, compilerPercent: 12.4, consumedCompilerPercent: 3 };
+  const bySubject = new Map(Object.entries({ Odradek: [{ ...figures, compilerPercent: 0 }], Apache: [figures] }));
+  const picks = ["rate", "consumed"].map((key) => ["row", key, key]);
+  const lines = docTable([{ ...measured("synced", {}), bySubject }], picks, layouts.tools);
+  expect(lines.slice(2).map((each) => each.split("|").at(-2))).toEqual([" 12 ", " 3 "]);
 });
 
 test("a row of the README gets five rounds, and shows their range", () => {

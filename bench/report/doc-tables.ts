@@ -44,15 +44,6 @@ const latency: readonly Pick[] = [
   ["default-steady", "consumedP99Ms", "Until consumed, p99"],
 ];
 
-/** Shown without Apache's figures: three JVMs on one machine's cores say nothing about three machines. */
-const replicated: readonly Pick[] = [
-  rate("replicated-wide", "1 KB records, 25 partitions a request (records/s)"),
-  rate("replicated-serial", "One request at a time (records/s)"),
-  rate("replicated-fetch", "Fetch cached records (records/s)"),
-  ["replicated-steady", "consumedP50Ms", "Until consumed at 1,000 records/s, p50 (ms)"],
-  ["replicated-steady", "consumedP99Ms", "The same, p99 (ms)"],
-];
-
 /** The README's table and chart. All are rates, so higher is better. Keep one in which Apache is ahead. */
 export const headline: readonly Pick[] = [producerTool, consumerTool, record, wide16k, fetches];
 
@@ -74,7 +65,6 @@ const others: readonly Pick[] = [
   ["topics-list", "wall", "`kafka-topics.sh --list`, each system's own script (ms)"],
   ["console-lines", "produceWall", "`kafka-console-producer.sh`, a million lines (ms)"],
   ["console-lines", "consumeWall", "`kafka-console-consumer.sh`, a million lines (ms)"],
-  ["test-kit", "ms", "A new test broker, until a group has its first record (ms)"],
   ["http-produce", "share", "HTTP produce in batches of 100 ÷ kafkajs"],
   ["http-console", "share", "Produce with the console polling at ten times its rate ÷ without"],
   ["zookeeper-1", "oneAtATime", "ZooKeeper endpoint beside ZooKeeper 3.9, 10 reads per write (requests/s)"],
@@ -118,6 +108,12 @@ function rangeOf({ measured, pick: [, key, title] }: Line): string {
   return rounds === 1 ? "one round" : `${range.min.toFixed(2)}–${range.max.toFixed(2)} in ${rounds} rounds`;
 }
 
+/** The share of Apache's CPU time in its just-in-time compilers, which falls as it warms up. */
+const compiling: Layout = {
+  "Apache compiling, %": ({ of, pick: [, key] }) =>
+    figure(Math.round(of("Apache", key === "consumed" ? "consumedCompilerPercent" : "compilerPercent"))),
+};
+
 const bothDurabilities: Layout = {
   ...against,
   Range: rangeOf,
@@ -130,21 +126,22 @@ const loopBusy = ({ of }: Line): number =>
   (of(OURS, "mbPerSecond") / 1_000) * of(OURS, "cpuPerGb") * (of(OURS, "loopShare") / 100);
 
 export const layouts = {
-  headline: bothDurabilities,
+  headline: { ...bothDurabilities, ...compiling },
   tools: {
     ...against,
     Limit: limit,
     "÷ limit": ({ of }) => ratio(of(OURS), of("floor")),
+    ...compiling,
   },
   throughput: {
     ...against,
     "Ratio, both with fsync": ({ of }) => ratio(of(OURS), of(FLUSHED)),
     "Both without": ({ of }) => ratio(of(UNFLUSHED), of("Apache")),
     Limit: limit,
+    ...compiling,
   },
-  replicated: { Odradek: ({ of }) => figure(of(OURS)), Limit: limit },
   latency: against,
-  fetch: { ...against, Limit: limit, "CPU s/GB": both("cpuPerGb") },
+  fetch: { ...against, Limit: limit, "CPU s/GB": both("cpuPerGb"), ...compiling },
   backlog: {
     ...against,
     "Disk alone": ({ of, pick }) => (pick[3] === undefined ? "" : figure(of(OURS, pick[3]))),
@@ -161,13 +158,8 @@ export const layouts = {
 export const picksByDocument: Readonly<Record<string, Partial<Record<keyof typeof layouts, readonly Pick[]>>>> = {
   "README.md": { headline },
   "docs/performance.md": {
-    tools: [
-      ...tools,
-      rate("perf-test-replicated-1p", "The producer with three replicas, 1 partition"),
-      rate("perf-test-replicated-12p", "The same, 12 partitions"),
-    ],
+    tools,
     throughput,
-    replicated,
     latency,
     fetch: [fetches, rate("default-tls-fetch", "The same over TLS")],
     backlog,

@@ -1,4 +1,4 @@
-/** Keeps the figures of the services' load in services.json, and makes their table in the manual. */
+/** Keeps the figures of the services' load in services.json, and makes their table in bench/README.md. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { spreadOf, text } from "../measure.ts";
@@ -67,7 +67,7 @@ export function servicesTable(results: ServicesResults): string[] {
 /** Path → content of every file that is derived from services.json. */
 export function derivedServicesFiles(): Map<string, string> {
   const results: ServicesResults = JSON.parse(readFileSync(store, "utf8"));
-  const file = join(root, "docs/performance.md");
+  const file = join(root, "bench/README.md");
   return new Map([[file, withSection(readFileSync(file, "utf8"), "services", servicesTable(results))]]);
 }
 
