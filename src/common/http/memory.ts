@@ -1,36 +1,9 @@
 /** The one memory budget of the HTTP listener, and each request's or connection's share of it. */
-import type { Clock } from "../../../base/ports.ts";
 import { TooManyRequests } from "./errors.ts";
 import { limits } from "./limits.ts";
 
-/** Up to this much memory, the garbage of large requests can be what exhausts it. */
-const SMALL_MEMORY_BYTES = 1 << 30;
-const GARBAGE_BYTES_MAX = 20 << 20;
-
 export class MemoryBudget {
   usedBytes = 0;
-  readonly #collect: (() => void) | null;
-  #garbageBytes = 0;
-
-  /** `collect` starts a garbage collection. */
-  constructor(collect: (() => void) | null = null) {
-    this.#collect = collect;
-  }
-
-  /** What large requests release is mostly garbage. The collector keeps up with that of small ones. */
-  released(bytes: number): void {
-    if (bytes <= limits.smallRequestBytes) return;
-    this.#garbageBytes += bytes;
-    if (this.#garbageBytes < GARBAGE_BYTES_MAX) return;
-    this.#garbageBytes = 0;
-    this.#collect?.();
-  }
-}
-
-/** With little memory, the runtime's own collections can come too late, above all on a busy CPU. */
-export function processBudget(clock: Clock): MemoryBudget {
-  const memoryBytes = Number(process.env.BUN_JSC_forceRAMSize) || process.constrainedMemory() || Infinity;
-  return new MemoryBudget(memoryBytes > SMALL_MEMORY_BYTES ? null : () => clock.turnEnd(() => Bun.gc(true)));
 }
 
 export const outOfMemory = (): TooManyRequests =>
@@ -87,7 +60,6 @@ export class Reservation {
   set(bytes: number): void {
     if (this.#holders === 0) return;
     this.#budget.usedBytes += bytes - this.#bytes;
-    this.#budget.released(this.#bytes - bytes);
     this.#bytes = bytes;
   }
 }

@@ -9,8 +9,9 @@ import { KafkaError } from "../../../protocol/errors.ts";
 import { readContent } from "./body.ts";
 import { type Accept, Connections } from "./connections.ts";
 import { HttpError, statusOf } from "./errors.ts";
+import { garbageCheck, processMemory } from "./garbage.ts";
 import { limits } from "./limits.ts";
-import { processBudget } from "./memory.ts";
+import { MemoryBudget } from "./memory.ts";
 import { LinkSocket, type SharedResources } from "./socket.ts";
 import { TimeSlices } from "./time-slices.ts";
 import { beginWork, type RequestWork } from "./work.ts";
@@ -42,7 +43,7 @@ export function httpServer(handler: RequestListener): Server {
 }
 
 export function sharedResources(clock: Clock): SharedResources {
-  return { clock, budget: processBudget(clock), slices: new TimeSlices(clock) };
+  return { clock, budget: new MemoryBudget(), slices: new TimeSlices(clock, garbageCheck(clock, processMemory())) };
 }
 
 export function attach(server: Server, link: Link, shared: SharedResources): LinkEvents {

@@ -10,6 +10,7 @@ const WORK_NAME = "HTTP requests";
 
 export class TimeSlices {
   readonly #clock: Clock;
+  readonly #turnEnded: () => void;
   /** Work that has not had time yet goes first, so that a small request does not wait for every large one. */
   readonly #unstarted: (() => void)[] = [];
   readonly #suspended: (() => void)[] = [];
@@ -18,8 +19,10 @@ export class TimeSlices {
   #isScheduled = false;
   #resumesFirst = false;
 
-  constructor(clock: Clock) {
+  /** `turnEnded` is called after each turn that had HTTP work, before the next slice starts. */
+  constructor(clock: Clock, turnEnded: () => void = () => {}) {
     this.#clock = clock;
+    this.#turnEnded = turnEnded;
   }
 
   /** The first call of a turn starts its slice. */
@@ -97,6 +100,7 @@ export class TimeSlices {
   #nextSlice(): void {
     this.#isScheduled = false;
     this.#sliceEndMs = null;
+    this.#turnEnded();
     // Every other slice begins with suspended work, which a stream of new requests would otherwise starve.
     this.#resumesFirst = !this.#resumesFirst;
     for (const queue of this.#resumesFirst ? [this.#suspended, this.#unstarted] : [this.#unstarted, this.#suspended]) {
