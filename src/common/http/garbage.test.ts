@@ -6,9 +6,9 @@ const MB = 1_000_000;
 
 /** A process in which a collection leaves `liveMb`. `turn` returns whether it collected. */
 function processWith(limitMb, liveMb) {
-  const state = { nowMs: 0, residentMb: liveMb, liveMb, reads: 0, collections: 0 };
+  const state = { nowMs: 0, residentMb: liveMb, liveMb, reads: 0, collections: 0, work: null };
   const check = garbageCheck(
-    { ticksMs: () => state.nowMs },
+    { ticksMs: () => state.nowMs, loop: { working: (name) => Object.assign(state, { work: name }) } },
     {
       limitBytes: limitMb * MB,
       residentBytes() {
@@ -45,6 +45,12 @@ test("memory that is in use starts no collection until the process has grown by 
 test("growth counts from the lowest size since the last collection", () => {
   const { turns } = processWith(500, 450);
   expect(turns(300, 460, 460, 200, 330)).toEqual([false, true, false, false, true]);
+});
+
+test("growth during a pause in HTTP work starts no collection, and growth after it does", () => {
+  const { turn, state } = processWith(500, 150);
+  expect([turn(150), turn(400, 15_000), turn(424), turn(450, 1_000)]).toEqual([false, false, false, false]);
+  expect([turn(476, 999), state.work]).toEqual([true, "a garbage collection near the memory limit"]);
 });
 
 test("reads the resident memory at most every 5 ms, and never with more than 1 GiB", () => {
