@@ -6,7 +6,7 @@ const MB = 1_000_000;
 
 /** A process in which a collection leaves `liveMb`. `turn` returns whether it collected. */
 function processWith(limitMb, liveMb) {
-  const state = { nowMs: 0, residentMb: liveMb, liveMb, reads: 0, collections: 0, work: null };
+  const state = { nowMs: 0, residentMb: liveMb, liveMb, reads: 0, collections: 0, collectionMs: 0, work: null };
   const check = garbageCheck(
     { ticksMs: () => state.nowMs, loop: { working: (name) => Object.assign(state, { work: name }) } },
     {
@@ -18,6 +18,8 @@ function processWith(limitMb, liveMb) {
       },
       collect() {
         state.collections++;
+        state.workAtCollection = state.work;
+        state.nowMs += state.collectionMs;
         state.residentMb = state.liveMb;
       },
     },
@@ -50,7 +52,13 @@ test("growth counts from the lowest size since the last collection", () => {
 test("growth during a pause in HTTP work starts no collection, and growth after it does", () => {
   const { turn, state } = processWith(500, 150);
   expect([turn(150), turn(400, 15_000), turn(424), turn(450, 1_000)]).toEqual([false, false, false, false]);
-  expect([turn(476, 999), state.work]).toEqual([true, "a garbage collection near the memory limit"]);
+  expect([turn(476, 999), state.workAtCollection]).toEqual([true, "a garbage collection near the memory limit"]);
+});
+
+test("a long collection is no pause in HTTP work", () => {
+  const { turns, state } = processWith(500, 150);
+  state.collectionMs = 1_000;
+  expect(turns(150, 400, 400)).toEqual([false, true, true]);
 });
 
 test("reads the resident memory at most every 5 ms, and never with more than 1 GiB", () => {
