@@ -68,7 +68,9 @@ const operators = {
         .groupBy((_key, value) => [keyFor(value), value], serdes)
         .reduce(add, subtract, serdes)
         // Whether a group that has emptied ever had a row depends on the cache.
-        .filter((_key, value) => amount(value) !== 0),
+        .filter((_key, value) => amount(value) !== 0)
+        // So does whether a group's only member is still its value, with `extra`, or has been through `subtract`.
+        .mapValues((value) => ({ n: amount(value) }), serdes),
   ],
 };
 
