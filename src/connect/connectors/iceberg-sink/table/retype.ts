@@ -6,6 +6,7 @@ import { assert } from "../../../../../base/assert.ts";
 import { DataError } from "../../../api/errors.ts";
 import { Content, type TableFile } from "../format/manifests.ts";
 import { schemaUpdatesOf } from "../format/metadata.ts";
+import { namedColumnsOf } from "../format/schema-rules.ts";
 import { type Cell, childrenOf, type Scalar, type TableSchema, type Type } from "../format/types.ts";
 import { widenerOf } from "../format/widening.ts";
 import { NewFile } from "./data-files.ts";
@@ -25,6 +26,27 @@ export function withWiderColumn(schema: TableSchema, oldId: number, newId: numbe
     ...(replaced(schema, oldId, newId, wider) as TableSchema),
     ...(keyIds && { "identifier-field-ids": keyIds }),
   };
+}
+
+/**
+ * The table's schema for a file with these field ids. If the file left the table before a column got a wider type, it
+ * was not rewritten, and the result has the former column in place of the new one.
+ */
+export function schemaForFile({ schema, metadata }: Table, fieldIds: ReadonlySet<number>): TableSchema {
+  const current = namedColumnsOf(schema);
+  const missing = current.filter(({ column }) => !fieldIds.has(column.id));
+  if (missing.length === 0) return schema;
+  const currentIds = new Set(current.map(({ column }) => column.id));
+  const former = metadata.schemas
+    .flatMap(namedColumnsOf)
+    .filter(({ column }) => fieldIds.has(column.id) && !currentIds.has(column.id));
+  let result = schema;
+  for (const { name, column } of missing) {
+    const old = former.findLast((each) => each.name === name)?.column;
+    if (typeof old?.type !== "string" || typeof column.type !== "string") continue;
+    if (widenerOf(old.type, column.type) !== null) result = withWiderColumn(result, column.id, old.id, old.type);
+  }
+  return result;
 }
 
 function replaced(type: Type, oldId: number, newId: number, wider: string): Type {
@@ -49,7 +71,7 @@ function replaced(type: Type, oldId: number, newId: number, wider: string): Type
 const wideners = new Map<string, ReturnType<typeof widenerOf>>();
 
 /** `to` is `from` with some wider types, and with more fields at the end of its structs. @throws DataError */
-function converted(cell: Cell, from: Type, to: Type): Cell {
+export function converted(cell: Cell, from: Type, to: Type): Cell {
   if (cell === null) return null;
   if (typeof from === "string") {
     if (from === to) return cell;

@@ -8,6 +8,7 @@ import { KeyIndex } from "../table/key-index.ts";
 import { KeyLog } from "../table/key-log.ts";
 import type { EndOffsets, StoredRow } from "../table/key-log-files.ts";
 import type { Progress } from "../table/progress.ts";
+import { converted, schemaForFile } from "../table/retype.ts";
 import { stateOf } from "../table/state.ts";
 import type { Table } from "../table/table.ts";
 import type { Batch } from "./batch.ts";
@@ -21,6 +22,13 @@ export interface UpsertAttempt {
   readonly files: readonly string[];
 }
 
+interface CachedRowGroup {
+  readonly name: string;
+  readonly start: number;
+  readonly columns: readonly Column[];
+  readonly cells: Row[];
+}
+
 export class Upserts {
   readonly #table: Table;
   readonly #index: KeyIndex;
@@ -30,7 +38,7 @@ export class Upserts {
   /** The keys that the last commit has deleted. */
   #deletedKeys: string[] = [];
   /** The row group that `read` has read last. */
-  #cached: { readonly name: string; readonly start: number; readonly cells: Row[] } | null = null;
+  #cached: CachedRowGroup | null = null;
 
   constructor(
     table: Table,
@@ -111,7 +119,7 @@ export class Upserts {
     return (await this.#table.files.find(row.path, 0, 1)) === null ? null : row;
   }
 
-  /** In the table's current schema. */
+  /** In the table's current schema. @throws DataError if a column's wider type cannot hold the row's value */
   async read({ path, sizeBytes, position }: StoredRow): Promise<Row> {
     const { schema } = this.#table;
     const name = `${schema["schema-id"]} ${path}`;
@@ -121,12 +129,19 @@ export class Upserts {
       position < cached.start ||
       position >= cached.start + (cached.cells[0] as Row).length
     ) {
-      const groups = await this.#table.rowGroups({ path, sizeBytes, format: "PARQUET" }, schema.fields);
+      let columns = schema.fields;
+      const groups = await this.#table.rowGroups({ path, sizeBytes, format: "PARQUET" }, (fieldIds) => {
+        columns = schemaForFile(this.#table, fieldIds).fields;
+        return columns;
+      });
       const group = groups.findLast(({ start }) => start <= position)!;
-      cached = { name, start: group.start, cells: await group.read() };
+      cached = { name, start: group.start, columns, cells: await group.read() };
       this.#cached = cached;
     }
-    return cached.cells.map((cells) => cells[position - cached.start] ?? null);
+    const { start, columns, cells } = cached;
+    const row = cells.map((each) => each[position - start] ?? null);
+    if (columns === schema.fields) return row;
+    return row.map((cell, at) => converted(cell, columns[at]!.type, schema.fields[at]!.type));
   }
 
   async close(): Promise<void> {
