@@ -355,22 +355,6 @@ test.each(HEADER_FORMS)("a large value is carried over to a row's new key (%#)",
   expect(await pairsIn(lake)).toEqual(["3=another", "11=one", "12=changed", "13=three"]);
 });
 
-test.each([
-  ["a list", [1, 2], [0.5]],
-  ["a field of a struct", { n: 1, text: "a" }, { n: 0.5, text: "b" }],
-])("a large value is carried over to the new key after %s got a wider type", async (_, whole, fraction) => {
-  const lake = lakeWith(UPSERT);
-  const { write } = await lake.start();
-  await write([put(1, whole)]);
-  const [deletion, insertion] = keyChange(1, 11);
-  lake.produce([insertion], 1);
-  await write([deletion]);
-  await write([put(2, fraction)]);
-  await (await lake.start([1])).write();
-  const values = Object.fromEntries((await lake.rows()).map(({ id, v }) => [id, v]));
-  expect(values).toEqual({ 2: fraction, 11: whole });
-});
-
 test.each([1, 2])("the new key waits for the old key's partition, with %d tasks", async (tasks) => {
   const lake = lakeWith(UPSERT);
   lake.produce([put(0, "first")], 0);

@@ -14,7 +14,7 @@ import { type Deletes, Positions, writeDeletes } from "./deletes.ts";
 import { RETYPED_AT } from "./properties.ts";
 import { nextSnapshot } from "./snapshots.ts";
 import { stateOf } from "./state.ts";
-import type { Attempt, Table } from "./table.ts";
+import type { Attempt, ReadableFile, Table } from "./table.ts";
 
 /** The task writes nothing else meanwhile. */
 export const RETYPED_BYTES_MAX = 256 << 20;
@@ -29,24 +29,28 @@ export function withWiderColumn(schema: TableSchema, oldId: number, newId: numbe
 }
 
 /**
- * The table's schema for a file with these field ids. If the file left the table before a column got a wider type, it
- * was not rewritten, and the result has the former column in place of the new one.
+ * The schema in which to read a file that may have left the table. If a column has got a wider type since, the file was
+ * not rewritten, and the result has the file's column of that name in place of the new one.
  */
-export function schemaForFile({ schema, metadata }: Table, fieldIds: ReadonlySet<number>): TableSchema {
-  const current = namedColumnsOf(schema);
-  const missing = current.filter(({ column }) => !fieldIds.has(column.id));
-  if (missing.length === 0) return schema;
-  const currentIds = new Set(current.map(({ column }) => column.id));
-  const former = metadata.schemas
-    .flatMap(namedColumnsOf)
-    .filter(({ column }) => fieldIds.has(column.id) && !currentIds.has(column.id));
-  let result = schema;
-  for (const { name, column } of missing) {
-    const old = former.findLast((each) => each.name === name)?.column;
-    if (typeof old?.type !== "string" || typeof column.type !== "string") continue;
-    if (widenerOf(old.type, column.type) !== null) result = withWiderColumn(result, column.id, old.id, old.type);
-  }
-  return result;
+export async function schemaForFile(table: Table, file: ReadableFile): Promise<TableSchema> {
+  let { schema } = table;
+  if (table.metadata.properties?.[RETYPED_AT] === undefined) return schema;
+  if ((await table.liveFiles()).some(({ path }) => path === file.path)) return schema;
+  const inFile = await table.columnsIn(file);
+  const idsInFile = new Set(inFile.map(({ id }) => id));
+  const currentIds = new Set(namedColumnsOf(schema).map(({ column }) => column.id));
+  const former = inFile.filter(({ id }) => !currentIds.has(id));
+  const visit = (parent: Type, parentId: number | null): void => {
+    for (const { id, name, type } of childrenOf(parent)) {
+      visit(type, id);
+      if (typeof type !== "string" || idsInFile.has(id)) continue;
+      const old = former.find((each) => each.parentId === parentId && each.name === name);
+      if (old?.narrowType && widenerOf(old.narrowType, type) !== null)
+        schema = withWiderColumn(schema, id, old.id, old.narrowType);
+    }
+  };
+  visit(schema, null);
+  return schema;
 }
 
 function replaced(type: Type, oldId: number, newId: number, wider: string): Type {

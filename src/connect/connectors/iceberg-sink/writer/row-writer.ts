@@ -26,7 +26,7 @@ import {
   OLD_KEY_HEADER,
   splitUnavailable,
 } from "./unavailable.ts";
-import { Upserts } from "./upserts.ts";
+import { type CellReader, Upserts } from "./upserts.ts";
 
 /** What only the task knows about a record that takes the slow path. */
 export interface Surroundings {
@@ -131,7 +131,7 @@ export class RowWriter {
         );
       }
       const indexOf = columnFinder(this.#layout.schema.fields);
-      for (const at of names.flatMap((name) => indexOf(name) ?? [])) row[at] = old[at] ?? null;
+      for (const at of names.flatMap((name) => indexOf(name) ?? [])) row[at] = old(at);
     }
     this.#add(record, change, row);
   }
@@ -184,7 +184,7 @@ export class RowWriter {
   }
 
   /** The row that an update changes, in the table's current schema. @throws AwaitsOldRow */
-  async #oldRowOf(record: SinkRecord, key: string, surroundings: Surroundings): Promise<Row | null> {
+  async #oldRowOf(record: SinkRecord, key: string, surroundings: Surroundings): Promise<CellReader | null> {
     const upserts = this.upserts as Upserts;
     const oldKey = keyInHeader(record, OLD_KEY_HEADER, this.#layout);
     let stored: StoredRow | null | undefined;
@@ -193,12 +193,11 @@ export class RowWriter {
       // Until its deletion, the old key's row may still get other values.
       if (stored === undefined && (await surroundings.mayHaveEarlierRecords())) throw new AwaitsOldRow();
     } else if (hasHeader(record, OLD_KEY_HEADER)) return null;
-    if (stored === undefined) {
-      const inMemory = this.batch?.rows.get(oldKey ?? key);
-      if (inMemory !== undefined) return inMemory;
-      stored = await upserts.locate(oldKey ?? key, this.batch);
-    }
-    return stored && (await upserts.read(stored));
+    if (stored !== undefined) return stored && (await upserts.read(stored, true));
+    const inMemory = this.batch?.rows.get(oldKey ?? key);
+    if (inMemory !== undefined) return (at) => inMemory[at] ?? null;
+    stored = await upserts.locate(oldKey ?? key, this.batch);
+    return stored && (await upserts.read(stored, false));
   }
 
   #checkKind({ isRaw }: Change): void {

@@ -1,7 +1,7 @@
 /** Finds the rows that a batch of upserts replaces. */
 import type { TableFile } from "../format/manifests.ts";
 import type { Properties } from "../format/metadata.ts";
-import type { Column, Row } from "../format/types.ts";
+import type { Cell, Column, Row } from "../format/types.ts";
 import type { TableOptions } from "../settings.ts";
 import { type Deletes, Positions, writeDeletes } from "../table/deletes.ts";
 import { KeyIndex } from "../table/key-index.ts";
@@ -28,6 +28,9 @@ interface CachedRowGroup {
   readonly columns: readonly Column[];
   readonly cells: Row[];
 }
+
+/** Returns a row's cell in the column of this index in the table's current schema. @throws DataError */
+export type CellReader = (at: number) => Cell;
 
 export class Upserts {
   readonly #table: Table;
@@ -119,8 +122,8 @@ export class Upserts {
     return (await this.#table.files.find(row.path, 0, 1)) === null ? null : row;
   }
 
-  /** In the table's current schema. @throws DataError if a column's wider type cannot hold the row's value */
-  async read({ path, sizeBytes, position }: StoredRow): Promise<Row> {
+  /** `isMoved` is true for a result of `movedRow`. */
+  async read({ path, sizeBytes, position }: StoredRow, isMoved: boolean): Promise<CellReader> {
     const { schema } = this.#table;
     const name = `${schema["schema-id"]} ${path}`;
     let cached = this.#cached;
@@ -129,19 +132,18 @@ export class Upserts {
       position < cached.start ||
       position >= cached.start + (cached.cells[0] as Row).length
     ) {
-      let columns = schema.fields;
-      const groups = await this.#table.rowGroups({ path, sizeBytes, format: "PARQUET" }, (fieldIds) => {
-        columns = schemaForFile(this.#table, fieldIds).fields;
-        return columns;
-      });
+      const file = { path, sizeBytes, format: "PARQUET" };
+      const columns = (isMoved ? await schemaForFile(this.#table, file) : schema).fields;
+      const groups = await this.#table.rowGroups(file, columns);
       const group = groups.findLast(({ start }) => start <= position)!;
       cached = { name, start: group.start, columns, cells: await group.read() };
       this.#cached = cached;
     }
     const { start, columns, cells } = cached;
-    const row = cells.map((each) => each[position - start] ?? null);
-    if (columns === schema.fields) return row;
-    return row.map((cell, at) => converted(cell, columns[at]!.type, schema.fields[at]!.type));
+    return (at) => {
+      const cell = cells[at]![position - start] ?? null;
+      return columns === schema.fields ? cell : converted(cell, columns[at]!.type, schema.fields[at]!.type);
+    };
   }
 
   async close(): Promise<void> {
