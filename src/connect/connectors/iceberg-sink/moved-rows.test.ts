@@ -72,11 +72,16 @@ test.each(WIDENINGS)("a value is kept after %s got a wider type in a rebuild", a
   expect((await rowOf(lake, 11)).v).toEqual(whole);
 });
 
-test("a decimal is kept after its column became a string", async () => {
-  const withSchema = (record, schema) => ({ ...record, valueSchema: structOf({ id: typed("int64"), v: schema }) });
-  const first = withSchema(put(1, { v: decimalFromText("12.50", 2) }), decimalSchema(2));
-  const row = await moved(first, (write) => write([withSchema(put(2, { v: "text" }), typed("string"))]));
-  expect(row.v).toBe("12.50");
+const withSchema = (record, schema) => ({ ...record, valueSchema: structOf({ id: typed("int64"), v: schema }) });
+
+test("a value goes through each wider type in turn, and is kept if its column then gets another name", async () => {
+  const between = async (write, lake) => {
+    await write([withSchema(put(2, { v: decimalFromText("12.50", 2) }), decimalSchema(2))]);
+    await write([withSchema(put(2, { v: "text" }), typed("string"))]);
+    await alter(lake, () => ({ name: "w" }));
+  };
+  const row = await moved(withSchema(put(1, { v: 7 }), typed("int32")), between, put(11, { w: UNAVAILABLE }, FROM_1));
+  expect(row.w).toBe("7.00");
 });
 
 test("an old value that the insert replaces need not fit the wider type", async () => {
@@ -91,18 +96,9 @@ test("an old value that the insert replaces need not fit the wider type", async 
 });
 
 test("a column that another engine has dropped and added again stays empty", async () => {
-  const addAgain = (_write, lake) => alter(lake, (id) => ({ id, type: "string" }));
-  expect((await moved(put(1, { v: 7 }), addAgain)).v).toBeNull();
-});
-
-test("so it does in a table in which the sink has widened a column before", async () => {
-  const lake = lakeWith({ ...UPSERT, "odradek.iceberg.upkeep.enabled": "false" });
-  const { write } = await lake.start();
-  await write([put(2, { n: 1 })]);
-  await write([put(2, { n: 0.5 }), put(1, { v: 7 })]);
-  lake.produce([put(11, { v: UNAVAILABLE }, FROM_1)], 1);
-  await write([put(1, null, TO_11)]);
-  await alter(lake, (id) => ({ id, type: "string" }));
-  await (await lake.start([1])).write();
-  expect((await rowOf(lake, 11)).v).toBeNull();
+  const between = async (write, lake) => {
+    await write([put(2, { n: 0.5 })]);
+    await alter(lake, (id) => ({ id, type: "string" }));
+  };
+  expect((await moved(put(1, { v: 7, n: 1 }), between)).v).toBeNull();
 });

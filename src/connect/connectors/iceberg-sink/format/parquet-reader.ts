@@ -15,14 +15,8 @@ export interface RowGroup {
   read(): Promise<Cell[][]>;
 }
 
-export interface FileColumn {
-  readonly id: number;
-  /** Of the struct, list or map that has it. Null at the top level. */
-  readonly parentId: number | null;
-  readonly name: string;
-  /** Its type in Iceberg. Null if no type is wider. */
-  readonly narrowType: string | null;
-}
+/** The columns to read, or a function that chooses them by the field ids of the file. */
+export type WantedColumns = readonly Column[] | ((fieldIds: ReadonlySet<number>) => readonly Column[]);
 
 type Projection = (value: unknown) => Cell;
 
@@ -33,35 +27,10 @@ const DECOMPRESSORS = {
 /** The library's decoder drops a byte order mark. */
 const PARSERS = { stringFromBytes: (bytes: Uint8Array): string => bytes && bufferOf(bytes).toString() };
 
-const FOOTER_OPTIONS = { geoparquet: false, initialFetchSize: 64 << 10 };
-/** Iceberg's types, by a column's annotation or else its physical type. */
-const NARROW_TYPES: Readonly<Record<string, string>> = {
-  BOOLEAN: "boolean",
-  INT32: "int",
-  INT64: "long",
-  FLOAT: "float",
-  DATE: "date",
-  UUID: "uuid",
-};
-
-/** The columns that have a field id, at any depth. */
-export async function fileColumnsOf(file: AsyncBuffer): Promise<FileColumn[]> {
-  const below = (node: SchemaTree, parentId: number | null): FileColumn[] =>
-    node.children.flatMap((child) => {
-      const { field_id: id, name } = child.element;
-      if (id === undefined) return below(child, parentId);
-      return [{ id, parentId, name, narrowType: narrowTypeOf(child) }, ...below(child, id)];
-    });
-  return below(parquetSchema(await parquetMetadataAsync(file, FOOTER_OPTIONS)), null);
-}
-
-function narrowTypeOf({ element }: SchemaTree): string | null {
-  const kind = element.logical_type?.type ?? element.converted_type ?? element.type ?? "";
-  return kind === "DECIMAL" ? `decimal(${element.precision}, ${element.scale ?? 0})` : (NARROW_TYPES[kind] ?? null);
-}
-
-export async function rowGroupsOf(file: AsyncBuffer, columns: readonly Column[]): Promise<RowGroup[]> {
-  const metadata = await parquetMetadataAsync(file, FOOTER_OPTIONS);
+export async function rowGroupsOf(file: AsyncBuffer, wanted: WantedColumns): Promise<RowGroup[]> {
+  const metadata = await parquetMetadataAsync(file, { geoparquet: false, initialFetchSize: 64 << 10 });
+  const columns =
+    typeof wanted === "function" ? wanted(new Set(metadata.schema.flatMap(({ field_id: id }) => id ?? []))) : wanted;
   // The library builds a struct by assignment, which would lose a field of this name.
   const safe = (name: string): string => (name === "__proto__" ? "__proto__\0" : name);
   for (const element of metadata.schema) element.name = safe(element.name);

@@ -5,16 +5,16 @@
 import { assert } from "../../../../../base/assert.ts";
 import { DataError } from "../../../api/errors.ts";
 import { Content, type TableFile } from "../format/manifests.ts";
-import { schemaUpdatesOf } from "../format/metadata.ts";
+import { type Properties, schemaUpdatesOf } from "../format/metadata.ts";
 import { namedColumnsOf } from "../format/schema-rules.ts";
 import { type Cell, childrenOf, type Scalar, type TableSchema, type Type } from "../format/types.ts";
 import { widenerOf } from "../format/widening.ts";
 import { NewFile } from "./data-files.ts";
 import { type Deletes, Positions, writeDeletes } from "./deletes.ts";
-import { RETYPED_AT } from "./properties.ts";
+import { REPLACES_PREFIX, RETYPED_AT } from "./properties.ts";
 import { nextSnapshot } from "./snapshots.ts";
 import { stateOf } from "./state.ts";
-import type { Attempt, ReadableFile, Table } from "./table.ts";
+import type { Attempt, Table } from "./table.ts";
 
 /** The task writes nothing else meanwhile. */
 export const RETYPED_BYTES_MAX = 256 << 20;
@@ -29,28 +29,35 @@ export function withWiderColumn(schema: TableSchema, oldId: number, newId: numbe
 }
 
 /**
- * The schema in which to read a file that may have left the table. If a column has got a wider type since, the file was
- * not rewritten, and the result has the file's column of that name in place of the new one.
+ * The schemas that lead from that of a file with these field ids to the table's, one for each change of a type. A file
+ * that had left the table before such a change was not rewritten, so it has the former column.
  */
-export async function schemaForFile(table: Table, file: ReadableFile): Promise<TableSchema> {
-  let { schema } = table;
-  if (table.metadata.properties?.[RETYPED_AT] === undefined) return schema;
-  if ((await table.liveFiles()).some(({ path }) => path === file.path)) return schema;
-  const inFile = await table.columnsIn(file);
-  const idsInFile = new Set(inFile.map(({ id }) => id));
-  const currentIds = new Set(namedColumnsOf(schema).map(({ column }) => column.id));
-  const former = inFile.filter(({ id }) => !currentIds.has(id));
-  const visit = (parent: Type, parentId: number | null): void => {
-    for (const { id, name, type } of childrenOf(parent)) {
-      visit(type, id);
-      if (typeof type !== "string" || idsInFile.has(id)) continue;
-      const old = former.find((each) => each.parentId === parentId && each.name === name);
-      if (old?.narrowType && widenerOf(old.narrowType, type) !== null)
-        schema = withWiderColumn(schema, id, old.id, old.narrowType);
+export function schemasSince({ schema, metadata }: Table, fieldIds: ReadonlySet<number>): TableSchema[] {
+  const schemas = [schema];
+  for (;;) {
+    const columns = namedColumnsOf(schemas[0]!).map(({ column }) => column);
+    let earlier = schemas[0]!;
+    for (const { id, type } of columns.filter((column) => !fieldIds.has(column.id))) {
+      const [, idText, oldType] = /^(\d+) (.+)$/.exec(metadata.properties?.[`${REPLACES_PREFIX}${id}`] ?? "") ?? [];
+      if (oldType === undefined || typeof type !== "string") continue;
+      const oldId = Number(idText);
+      // The ids of a rebuild that was given up can be used again.
+      const isReused = columns.some((column) => column.id === oldId) || widenerOf(oldType, type) === null;
+      if (oldId < id && !isReused) earlier = withWiderColumn(earlier, id, oldId, oldType);
     }
-  };
-  visit(schema, null);
-  return schema;
+    if (earlier === schemas[0]) return schemas;
+    schemas.unshift(earlier);
+  }
+}
+
+function replacementsIn(before: TableSchema, after: TableSchema): Properties {
+  const former = new Map(namedColumnsOf(before).map(({ name, column }) => [name, column]));
+  const properties: Record<string, string> = {};
+  for (const { name, column } of namedColumnsOf(after)) {
+    const { id, type } = former.get(name) ?? column;
+    if (id !== column.id && typeof type === "string") properties[`${REPLACES_PREFIX}${column.id}`] = `${id} ${type}`;
+  }
+  return properties;
 }
 
 function replaced(type: Type, oldId: number, newId: number, wider: string): Type {
@@ -135,8 +142,9 @@ export class Retype {
       schemaUpdates: schemaUpdatesOf(table.metadata, schema),
     });
     const sequence = `${table.metadata["last-sequence-number"] + 1}`;
+    const properties = { [RETYPED_AT]: sequence, ...replacementsIn(table.schema, schema) };
     return {
-      updates: [...updates, { action: "set-properties", updates: { [RETYPED_AT]: sequence } }],
+      updates: [...updates, { action: "set-properties", updates: properties }],
       files: [...files, ...deleteFiles.map(({ path }) => path)],
     };
   }

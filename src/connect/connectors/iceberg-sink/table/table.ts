@@ -5,7 +5,6 @@
  * `Table.loadForWriting` shows the schema and the files of the hidden one, so the code that writes and merges rows need
  * not know of rebuilds.
  */
-import type { AsyncBuffer } from "hyparquet";
 import { RetriableError } from "../../../api/errors.ts";
 import type { Catalog, LoadedTable } from "../catalog/catalog.ts";
 import { Files } from "../catalog/files.ts";
@@ -26,15 +25,13 @@ import {
   toJson,
   type Update,
 } from "../format/metadata.ts";
-import { type FileColumn, fileColumnsOf, type RowGroup, rowGroupsOf } from "../format/parquet-reader.ts";
-import type { Column, TableSchema } from "../format/types.ts";
+import { type RowGroup, rowGroupsOf, type WantedColumns } from "../format/parquet-reader.ts";
+import type { TableSchema } from "../format/types.ts";
 import { hiddenListIn, REBUILD, type RebuildState, rebuildIn, withHiddenSchema } from "./rebuild-state.ts";
 import { stateOf } from "./state.ts";
 
 /** What is needed to find the sink's state in one version of a table's metadata. */
 export type TableVersion = Pick<Table, "name" | "files" | "metadata" | "snapshot">;
-
-export type ReadableFile = Pick<TableFile, "path" | "sizeBytes" | "format">;
 
 export interface ManifestEntries {
   readonly manifest: Manifest;
@@ -195,15 +192,15 @@ export class Table {
     this.#entries.set(path, entries);
   }
 
-  async rowGroups(file: ReadableFile, columns: readonly Column[]): Promise<RowGroup[]> {
-    const bytes = this.#parquetBytesOf(file);
-    const groups = await naming(file.path, () => rowGroupsOf(bytes, columns));
-    return groups.map((group) => ({ ...group, read: () => naming(file.path, group.read) }));
-  }
-
-  async columnsIn(file: ReadableFile): Promise<FileColumn[]> {
-    const bytes = this.#parquetBytesOf(file);
-    return await naming(file.path, () => fileColumnsOf(bytes));
+  async rowGroups(file: Pick<TableFile, "path" | "sizeBytes" | "format">, columns: WantedColumns): Promise<RowGroup[]> {
+    const { path, sizeBytes: byteLength } = file;
+    if (file.format !== "PARQUET") throw new Error(`Cannot read ${path}: only Parquet is supported`);
+    const slice = async (start: number, end = byteLength): Promise<ArrayBuffer> => {
+      const bytes = await this.files.read(path, start, end - start);
+      return (bytes.byteLength === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)).buffer as ArrayBuffer;
+    };
+    const groups = await naming(path, () => rowGroupsOf({ byteLength, slice }, columns));
+    return groups.map((group) => ({ ...group, read: () => naming(path, group.read) }));
   }
 
   directoryOf(kind: "data" | "metadata"): string {
@@ -223,15 +220,6 @@ export class Table {
 
   close(): void {
     this.files.close();
-  }
-
-  #parquetBytesOf({ path, sizeBytes: byteLength, format }: ReadableFile): AsyncBuffer {
-    if (format !== "PARQUET") throw new Error(`Cannot read ${path}: only Parquet is supported`);
-    const slice = async (start: number, end = byteLength): Promise<ArrayBuffer> => {
-      const bytes = await this.files.read(path, start, end - start);
-      return (bytes.byteLength === bytes.buffer.byteLength ? bytes : new Uint8Array(bytes)).buffer as ArrayBuffer;
-    };
-    return { byteLength, slice };
   }
 
   /** Adds the files of the attempts that have lost to `lost`. */

@@ -193,11 +193,12 @@ export class RowWriter {
       // Until its deletion, the old key's row may still get other values.
       if (stored === undefined && (await surroundings.mayHaveEarlierRecords())) throw new AwaitsOldRow();
     } else if (hasHeader(record, OLD_KEY_HEADER)) return null;
-    if (stored !== undefined) return stored && (await upserts.read(stored, true));
-    const inMemory = this.batch?.rows.get(oldKey ?? key);
-    if (inMemory !== undefined) return (at) => inMemory[at] ?? null;
-    stored = await upserts.locate(oldKey ?? key, this.batch);
-    return stored && (await upserts.read(stored, false));
+    if (stored === undefined) {
+      const inMemory = this.batch?.rows.get(oldKey ?? key);
+      if (inMemory !== undefined) return (at) => inMemory[at] ?? null;
+      stored = await upserts.locate(oldKey ?? key, this.batch);
+    }
+    return stored && (await upserts.read(stored));
   }
 
   #checkKind({ isRaw }: Change): void {

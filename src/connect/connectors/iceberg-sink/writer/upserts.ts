@@ -1,14 +1,14 @@
 /** Finds the rows that a batch of upserts replaces. */
 import type { TableFile } from "../format/manifests.ts";
 import type { Properties } from "../format/metadata.ts";
-import type { Cell, Column, Row } from "../format/types.ts";
+import type { Cell, Column, Row, TableSchema } from "../format/types.ts";
 import type { TableOptions } from "../settings.ts";
 import { type Deletes, Positions, writeDeletes } from "../table/deletes.ts";
 import { KeyIndex } from "../table/key-index.ts";
 import { KeyLog } from "../table/key-log.ts";
 import type { EndOffsets, StoredRow } from "../table/key-log-files.ts";
 import type { Progress } from "../table/progress.ts";
-import { converted, schemaForFile } from "../table/retype.ts";
+import { converted, schemasSince } from "../table/retype.ts";
 import { stateOf } from "../table/state.ts";
 import type { Table } from "../table/table.ts";
 import type { Batch } from "./batch.ts";
@@ -25,7 +25,8 @@ export interface UpsertAttempt {
 interface CachedRowGroup {
   readonly name: string;
   readonly start: number;
-  readonly columns: readonly Column[];
+  /** The cells are in the first one. The last one is the table's. */
+  readonly schemas: readonly TableSchema[];
   readonly cells: Row[];
 }
 
@@ -122,8 +123,7 @@ export class Upserts {
     return (await this.#table.files.find(row.path, 0, 1)) === null ? null : row;
   }
 
-  /** `isMoved` is true for a result of `movedRow`. */
-  async read({ path, sizeBytes, position }: StoredRow, isMoved: boolean): Promise<CellReader> {
+  async read({ path, sizeBytes, position }: StoredRow): Promise<CellReader> {
     const { schema } = this.#table;
     const name = `${schema["schema-id"]} ${path}`;
     let cached = this.#cached;
@@ -132,17 +132,20 @@ export class Upserts {
       position < cached.start ||
       position >= cached.start + (cached.cells[0] as Row).length
     ) {
-      const file = { path, sizeBytes, format: "PARQUET" };
-      const columns = (isMoved ? await schemaForFile(this.#table, file) : schema).fields;
-      const groups = await this.#table.rowGroups(file, columns);
+      let schemas = [schema];
+      const groups = await this.#table.rowGroups({ path, sizeBytes, format: "PARQUET" }, (fieldIds) => {
+        schemas = schemasSince(this.#table, fieldIds);
+        return schemas[0]!.fields;
+      });
       const group = groups.findLast(({ start }) => start <= position)!;
-      cached = { name, start: group.start, columns, cells: await group.read() };
+      cached = { name, start: group.start, schemas, cells: await group.read() };
       this.#cached = cached;
     }
-    const { start, columns, cells } = cached;
+    const { start, schemas, cells } = cached;
     return (at) => {
-      const cell = cells[at]![position - start] ?? null;
-      return columns === schema.fields ? cell : converted(cell, columns[at]!.type, schema.fields[at]!.type);
+      const types = schemas.map(({ fields }) => fields[at]!.type);
+      const stored = cells[at]![position - start] ?? null;
+      return types.slice(1).reduce((cell: Cell, type, step) => converted(cell, types[step]!, type), stored);
     };
   }
 
