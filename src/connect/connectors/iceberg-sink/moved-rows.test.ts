@@ -102,3 +102,14 @@ test("a column that another engine has dropped and added again stays empty", asy
   };
   expect((await moved(put(1, { v: 7, n: 1 }), between)).v).toBeNull();
 });
+
+test("a field does not get its sibling's value if its id was a wider column's in a rebuild that was given up", async () => {
+  const between = async (write, lake) => {
+    const table = await lake.table();
+    const left = { "odradek.column-replaces.4": "3 long" };
+    await table.commit(() => ({ updates: [{ action: "set-properties", updates: left }] }));
+    await write([put(2, { v: { b: 0.5 } })]);
+    await write([put(2, { v: { a: 0.5 } })]);
+  };
+  expect((await moved(put(1, { v: { a: 7 } }), between)).v).toEqual({ a: 7, b: null });
+});

@@ -50,12 +50,16 @@ export function schemasSince({ schema, metadata }: Table, fieldIds: ReadonlySet<
   }
 }
 
-function replacementsIn(before: TableSchema, after: TableSchema): Properties {
-  const former = new Map(namedColumnsOf(before).map(({ name, column }) => [name, column]));
+/** Notes the columns that `after` replaces. An earlier note about one of them is from a rebuild that was given up. */
+function replacementsIn({ schema, metadata }: Table, after: TableSchema): Properties {
+  const former = new Map(namedColumnsOf(schema).map(({ name, column }) => [name, column]));
+  const earlier = Object.entries(metadata.properties ?? {}).filter(([key]) => key.startsWith(REPLACES_PREFIX));
   const properties: Record<string, string> = {};
   for (const { name, column } of namedColumnsOf(after)) {
     const { id, type } = former.get(name) ?? column;
-    if (id !== column.id && typeof type === "string") properties[`${REPLACES_PREFIX}${column.id}`] = `${id} ${type}`;
+    if (id === column.id || typeof type !== "string") continue;
+    for (const [key, note] of earlier) if (note.startsWith(`${id} `)) properties[key] ??= "none";
+    properties[`${REPLACES_PREFIX}${column.id}`] = `${id} ${type}`;
   }
   return properties;
 }
@@ -142,7 +146,7 @@ export class Retype {
       schemaUpdates: schemaUpdatesOf(table.metadata, schema),
     });
     const sequence = `${table.metadata["last-sequence-number"] + 1}`;
-    const properties = { [RETYPED_AT]: sequence, ...replacementsIn(table.schema, schema) };
+    const properties = { [RETYPED_AT]: sequence, ...replacementsIn(table, schema) };
     return {
       updates: [...updates, { action: "set-properties", updates: properties }],
       files: [...files, ...deleteFiles.map(({ path }) => path)],
