@@ -1,4 +1,4 @@
-/** The large values that a change of a primary key leaves out, if the schema changes between its delete and its insert. */
+/** The large values that a key change leaves out, if the schema changes between its delete and its insert. */
 import { expect, test } from "bun:test";
 import { decimalFromText, decimalSchema } from "../../values/decimal.ts";
 import { readingHeader } from "../sink-support/readings.ts";
