@@ -69,19 +69,12 @@ class BudgetRun {
     for (const step of steps) await this.#apply(step);
     for (const reader of this.#readers) reader.isStalled = false;
     const endOffset = Math.max(0, ...this.#written.keys());
-    const hasCaughtUp = ({ neededFrom }: BudgetReader): boolean => neededFrom >= endOffset;
-    // The application must write its output first, so above 104 % of the budget it waits with the producers.
-    const isRejected = ({ kind }: BudgetReader): boolean => kind === "application" && this.#rejectsAllTopics;
-    await sites.until("the readers catch up", () => this.#readers.every((one) => hasCaughtUp(one) || isRejected(one)));
+    await sites.until("the readers catch up", () => this.#readers.every(({ neededFrom }) => neededFrom >= endOffset));
     const wantedCount = this.#written.size + BUDGET_RECORDS;
     // After a cut or a restart, a reader may go on at another replica and keep its old connection. The budget cannot
     // tell that from a reader that is still processing its last records, and waits for it.
     const extraMs = steps.some(({ kind }) => kind === "cut" || kind === "restart") ? POLL_INTERVAL_MS : 0;
-    const isDone = (): boolean => this.#written.size > wantedCount && this.#readers.every(hasCaughtUp);
-    // That wait begins again when the controller elects the preferred leader, minutes after such a fault.
-    if (!this.#hasPreferredLeader)
-      await sites.until("writes go on", () => isDone() || this.#hasPreferredLeader, extraMs);
-    await sites.until("writes go on", isDone, extraMs);
+    await sites.until("writes go on", () => this.#written.size > wantedCount, extraMs);
     this.#checkRecords();
     if (sites.a.lines.some((line) => line.includes("Split a segment"))) this.#count("split");
   }
@@ -142,18 +135,6 @@ class BudgetRun {
   get #clientHosts(): string[] {
     const { a, b } = this.#sites;
     return [b.hostOf(1), a.hostOf(100), ...READER_KINDS.map((_, n) => a.hostOf(101 + n))];
-  }
-
-  get #rejectsAllTopics(): boolean {
-    const outlooks = this.#sites.a.nodes.flatMap(
-      ({ current }) => current?.broker?.services.space?.report.outlooks ?? [],
-    );
-    return outlooks.some(({ logBytes }) => logBytes >= 1.04 * BUDGET_RECORDS * RECORD_BYTES);
-  }
-
-  get #hasPreferredLeader(): boolean {
-    const role = this.#sites.a.leader("t", 0)?.role;
-    return role !== undefined && role.leader === role.replicas[0];
   }
 
   get #mirrorEnd(): number {
