@@ -11,6 +11,8 @@ export interface Rejection {
   readonly publicCause: string;
   /** What an operator can do, apart from `errors.tolerance=all`. */
   readonly remedy: string;
+  /** The record only waits for one of another partition, so `errors.tolerance=all` does not skip it. */
+  readonly isValid?: boolean;
   /** The table that the status lists as incomplete, and the topic that its source gave it. */
   readonly copy?: { readonly table: string; readonly topic: string };
   /** A later snapshot of the record's table makes the record needless. */

@@ -2,6 +2,7 @@
 import { partitionName } from "../../../client/topic-partitions.ts";
 import type { SinkTaskContext } from "../../api/connector.ts";
 import type { SinkRecord, TopicPartition } from "../../api/records.ts";
+import type { KeyChangeWait } from "./key-change-wait.ts";
 import type { EndOffsets } from "./table/key-log-files.ts";
 
 export interface Assigned extends TopicPartition {
@@ -16,8 +17,8 @@ export interface Assigned extends TopicPartition {
   next: number;
   /** A record that waits for one of another partition, and all that have come after it. */
   held: SinkRecord[];
-  /** Since when the first of those waits, and where the topic's partitions ended then. */
-  wait: { readonly offset: number; readonly sinceMs: number; readonly ends: EndOffsets } | null;
+  /** Of the last record that has had to wait. */
+  wait: KeyChangeWait | null;
   /** An offset past a deletion. The group may commit it once the topic has been read up to `ends`. See `RouteOrder`. */
   deferred: { readonly offset: number; readonly ends: EndOffsets } | null;
   /** Whether a deletion has come after the deferred offset, or after `resumeAt` if there is none. */

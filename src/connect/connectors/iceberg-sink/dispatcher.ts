@@ -6,8 +6,9 @@ import type { SinkRecord } from "../../api/records.ts";
 import { type ReadingMark, readingEnds, readingOf, rereadCommand } from "../sink-support/readings.ts";
 import { isTolerant, pausesOf } from "../sink-support/rejections.ts";
 import type { Assigned, Assignment } from "./assignment.ts";
+import { KeyChangeWait } from "./key-change-wait.ts";
 import { ListingRefused, type OpenTables } from "./open-tables.ts";
-import { rejectionOf } from "./rejections.ts";
+import { overdueWaitOf, rejectionOf } from "./rejections.ts";
 import type { RouteOrder } from "./route-order.ts";
 import type { Routing } from "./routing.ts";
 import { type Change, changeOf, DELETION, isChangeEvent } from "./rows/changes.ts";
@@ -17,11 +18,8 @@ import { isReadUpTo } from "./table/key-log.ts";
 import { CHECKS_ROUTES, CREATED_BY } from "./table/properties.ts";
 import { TableGone } from "./table/table.ts";
 import type { TableWriter } from "./writer/table-writer.ts";
-import { AwaitsOldRow } from "./writer/unavailable.ts";
+import { AwaitsOldRow, OverdueOldRow } from "./writer/unavailable.ts";
 
-/** A record waits for another partition until so many are behind it, or for two commit intervals and a minute. */
-export const HELD_RECORDS_MAX = 50_000;
-export const HELD_MS_MIN = 60_000;
 const NO_TABLES: readonly string[] = [];
 
 export class Dispatcher {
@@ -167,8 +165,10 @@ export class Dispatcher {
           held.push(record);
           continue;
         }
-        if (!(error instanceof DataError)) throw error;
-        await this.#rejected(record, mark, error);
+        if (error instanceof OverdueOldRow)
+          this.#pauses.pause(record, overdueWaitOf(record, this.#unroutedTablesOf(record), this.#tables));
+        else if (error instanceof DataError) await this.#rejected(record, mark, error);
+        else throw error;
         if (this.#pauses.isPaused(record.origin)) continue;
       }
       assigned.next = offset + 1;
@@ -259,7 +259,8 @@ export class Dispatcher {
     }
     const writer = existing ?? (await this.#tables.create(name, record, change, shape));
     if (record.origin.offset < (writer.claims.get(assigned.name)?.next ?? 0)) return;
-    const mayHaveEarlierRecords = () => this.#mayHaveEarlierRecords(writer, assigned, record);
+    const mayHaveEarlierRecords = (isDeletion: (other: SinkRecord) => boolean) =>
+      this.#mayHaveEarlierRecords(writer, assigned, record, isDeletion);
     const endOffsets = () => readingEnds(this.#context, assigned.topic);
     await writer.followReading({ record, change, mark, shape, endOffsets });
     if (writer.rebuilder.isOutdated(record, mark)) return writer.skip(assigned.name, record.origin.offset);
@@ -345,22 +346,26 @@ export class Dispatcher {
     this.#routeWarning ??= message;
   }
 
-  /** @throws DataError if the record has waited too long */
-  async #mayHaveEarlierRecords(writer: TableWriter, assigned: Assigned, { origin }: SinkRecord): Promise<boolean> {
-    if (assigned.wait?.offset !== origin.offset) {
-      const ends = await this.#assignment.endsOf([assigned.topic]);
-      assigned.wait = { offset: origin.offset, sinceMs: performance.now(), ends };
-    }
+  /** @throws OverdueOldRow, or DataError if the wait is overdue and the deletion cannot come */
+  async #mayHaveEarlierRecords(
+    writer: TableWriter,
+    assigned: Assigned,
+    { origin }: SinkRecord,
+    isDeletion: (other: SinkRecord) => boolean,
+  ): Promise<boolean> {
+    if (assigned.wait?.origin.offset !== origin.offset)
+      assigned.wait = new KeyChangeWait(origin, await this.#assignment.endsOf([assigned.topic]));
+    const { wait } = assigned;
     await writer.readState();
     const { progress } = writer;
     const offsetOf = (name: string): number =>
       name === assigned.name ? Infinity : Math.max(writer.claims.get(name)?.next ?? 0, progress[name]?.offset ?? 0);
-    if (isReadUpTo(assigned.wait.ends, offsetOf)) return false;
-    const limitMs = HELD_MS_MIN + 2 * this.#config["iceberg.control.commit.interval-ms"];
-    if (assigned.held.length > HELD_RECORDS_MAX || performance.now() - assigned.wait.sinceMs > limitMs) {
+    if (isReadUpTo(wait.ends, offsetOf)) return false;
+    if (wait.checkOverdue(assigned.held.length, this.#config["iceberg.control.commit.interval-ms"])) {
+      if (await wait.mayDeletionCome(this.#context, offsetOf, isDeletion)) throw new OverdueOldRow();
       throw new DataError(
-        "The record changes a key and lacks an unchanged value, and the deletion of the old key has not come from " +
-          "its partition: set REPLICA IDENTITY FULL on the source table",
+        "The record changes a key and lacks an unchanged value, and no other partition has the deletion of the old " +
+          "key: set REPLICA IDENTITY FULL on the source table",
       );
     }
     this.#waiting.add(writer);

@@ -2,16 +2,18 @@
 import { expect, spyOn, test } from "bun:test";
 import { readFileSync, rmSync } from "node:fs";
 import type { SinkRecord } from "../../api/records.ts";
-import { HELD_MS_MIN } from "./dispatcher.ts";
+import { HELD_MS_MIN, HELD_RECORDS_MAX } from "./key-change-wait.ts";
 import { Cleaner, ORPHAN_AGE_MS } from "./table/cleaner.ts";
 import { KEY_LOG_AGE_MS } from "./table/key-log.ts";
 import { readKeyLogFile } from "./table/key-log-files.ts";
 import { CHECKS_ROUTES } from "./table/properties.ts";
+import { skippableClock } from "./testing/clock.ts";
 import { type Lake, lakes, TOLERANT, UPSERT } from "./testing/lake.ts";
 import { rollBack } from "./testing/other-engine.ts";
 import { drain, Member } from "./testing/worker.ts";
 
 const lakeWith = lakes();
+const skipMs = skippableClock();
 const put = (id: number, v: string | null, timestamp: number | null = null) => ({
   key: { id },
   value: v === null ? null : { id, v },
@@ -372,21 +374,55 @@ test.each([1, 2])("the new key waits for the old key's partition, with %d tasks"
   expect(await pairsIn(lake)).toEqual(["1=second", "2=later", "3=behind"]);
 });
 
-test("the new key takes the old key's row if no deletion can come, and is rejected if one is overdue", async () => {
-  const lake = lakeWith({ ...UPSERT, ...TOLERANT });
+test("the new key takes the old key's row if no deletion can come", async () => {
+  const lake = lakeWith(UPSERT);
   lake.produce([put(0, "zero"), put(2, "two")], 0);
   lake.produce([keyChange(0, 1)[1]], 1);
-  const member = await Member.join(lake, [0, 1]);
-  await drain(lake, [member]);
-  lake.produce([keyChange(2, 3)[0]], 0);
-  lake.produce([keyChange(2, 3)[1]], 1);
-  await member.read(1);
-  using _clock = spyOn(performance, "now").mockReturnValue(performance.now() + HELD_MS_MIN + 1);
-  await member.read(1);
-  expect(member.seen.rejected).toEqual([
-    { offset: 1, message: expect.stringContaining("deletion of the old key has not come") },
-  ]);
+  await drain(lake, [await Member.join(lake, [1, 0])]);
   expect(await pairsIn(lake)).toEqual(["0=zero", "1=zero", "2=two"]);
+});
+
+test.each([
+  ["time", 1],
+  ["time", 2],
+  ["records", 2],
+])("a new key that is overdue by %s pauses, and errors.tolerance does not skip it (%d tasks)", async (limit, tasks) => {
+  const lake = lakeWith({ ...UPSERT, ...TOLERANT });
+  lake.produce([put(0, "large")], 0);
+  lake.produce([], 1);
+  const members =
+    tasks === 1 ? [await Member.join(lake, [1, 0])] : [await Member.join(lake, [1]), await Member.join(lake, [0])];
+  await drain(lake, members);
+  const [deletion, insertion] = keyChange(0, 1);
+  const behind = Array(limit === "records" ? HELD_RECORDS_MAX : 1).fill(put(3, "behind"));
+  // The deletion of key 1 must not replace its insertion: key 2 takes the large value from it.
+  lake.produce([deletion], 0);
+  lake.produce([insertion, ...behind, ...keyChange(1, 2)], 1);
+  await members[0].read(1, 2);
+  if (limit === "time") skipMs(HELD_MS_MIN + 1);
+  for (let round = 0; round < 3; round++) await members[0].read(1);
+  await members[0].flush();
+  expect(members[0].seen.warning).toMatch(/is paused at offset 0 of t-1.*waits for the deletion of the old key/);
+  expect(members[0].seen.warning).not.toContain("would skip");
+  await drain(lake, members);
+  expect([await pairsIn(lake), members[0].seen.rejected]).toEqual([["2=large", "3=behind"], []]);
+  expect([members[0].seen.warning, members[0].seen.tables]).toEqual([null, []]);
+});
+
+test("two new keys whose deletions are in no partition do not wait for each other for ever", async () => {
+  const lake = lakeWith({ ...UPSERT, ...TOLERANT });
+  lake.produce([put(0, "zero"), keyChange(2, 3)[1]], 0);
+  lake.produce([put(2, "two"), keyChange(0, 1)[1]], 1);
+  const member = await Member.join(lake, [0, 1]);
+  await drain(lake, [member], () => skipMs(HELD_MS_MIN + 1));
+  const rejected = {
+    offset: 1,
+    message: expect.stringContaining("no other partition has the deletion of the old key"),
+  };
+  expect([member.seen.rejected, await pairsIn(lake)]).toEqual([
+    [rejected, rejected],
+    ["0=zero", "2=two"],
+  ]);
 });
 
 test("a deleted row is neither deleted again nor the source of a large value", async () => {

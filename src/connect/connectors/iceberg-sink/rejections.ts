@@ -40,6 +40,24 @@ export function rejectionOf(
   };
 }
 
+const AWAITS_DELETION =
+  "The record changes a key and lacks an unchanged value, so it waits for the deletion of the old key in another partition";
+
+/** For the insertion of a key change. See `KeyChangeWait`. */
+export function overdueWaitOf(record: SinkRecord, names: readonly string[], tables: OpenTables): Rejection {
+  return {
+    ...rejectionOf(record, new Error(AWAITS_DELETION), names, tables, true),
+    cause: AWAITS_DELETION,
+    publicCause: AWAITS_DELETION,
+    remedy:
+      "the pause ends when the sink has written that deletion, so check that the topic's other partitions make " +
+      "progress. With REPLICA IDENTITY FULL on the source table, later key changes do not wait",
+    isValid: true,
+    // A later change of the row's key takes the value from this record.
+    isEndedBy: () => false,
+  };
+}
+
 /** For upserts. A key belongs to its topic, whichever tables it goes to. */
 export function scopeOf(record: SinkRecord, placeholder: Placeholder): RecordScope {
   const [mark, { key = null, keySchema = null, topic }] = [readingOf(record), record];

@@ -32,8 +32,11 @@ import { type CellReader, Upserts } from "./upserts.ts";
 export interface Surroundings {
   /** Of a record without a schema. */
   inferShape(): Shape | null;
-  /** Whether the other partitions of the record's topic may have an earlier record that the table has not got. */
-  mayHaveEarlierRecords(): Promise<boolean>;
+  /**
+   * Whether the other partitions of the record's topic may have an earlier record that the table has not got.
+   * `isDeletion` recognizes the deletion of the record's old key. @throws DataError or OverdueOldRow
+   */
+  mayHaveEarlierRecords(isDeletion: (other: SinkRecord) => boolean): Promise<boolean>;
 }
 
 export class RowWriter {
@@ -90,7 +93,7 @@ export class RowWriter {
 
   /**
    * Also evolves the table, and reads the values that an update has left out.
-   * @throws DataError, StaleBatch or AwaitsOldRow
+   * @throws DataError, StaleBatch, AwaitsOldRow or OverdueOldRow
    */
   async writeSlowly(record: SinkRecord, change: Change, surroundings: Surroundings): Promise<void> {
     await this.followTable();
@@ -190,8 +193,9 @@ export class RowWriter {
     let stored: StoredRow | null | undefined;
     if (oldKey !== null) {
       stored = await upserts.movedRow(keyChangeOf(oldKey, key), this.batch);
+      const isDeletion = (other: SinkRecord): boolean => keyInHeader(other, NEW_KEY_HEADER, this.#layout) === key;
       // Until its deletion, the old key's row may still get other values.
-      if (stored === undefined && (await surroundings.mayHaveEarlierRecords())) throw new AwaitsOldRow();
+      if (stored === undefined && (await surroundings.mayHaveEarlierRecords(isDeletion))) throw new AwaitsOldRow();
     } else if (hasHeader(record, OLD_KEY_HEADER)) return null;
     if (stored === undefined) {
       const inMemory = this.batch?.rows.get(oldKey ?? key);

@@ -16,6 +16,9 @@ export const OLD_KEY_HEADER = "__debezium.oldkey";
 /** The record needs the row of its old key, whose deletion is in another partition and has not been read yet. */
 export class AwaitsOldRow extends Error {}
 
+/** The wait is overdue, so the record's partition pauses. */
+export class OverdueOldRow extends Error {}
+
 export function hasUnavailableValue({ value }: Change, placeholder: Placeholder): boolean {
   return (value instanceof Map ? [...value.values()] : Object.values(value as object)).some((each) =>
     placeholder.matches(each),

@@ -45,7 +45,7 @@ export async function startPausing(
   );
   const { setWarning, setTables } = pauses.status;
   const recordsAt: SinkTaskContext["recordsAt"] = async (partition, offsets) =>
-    offsets.flatMap((offset) => logOf(partition).get(offset) ?? []);
+    (await base.recordsAt?.(partition, offsets)) ?? offsets.flatMap((offset) => logOf(partition).get(offset) ?? []);
   // Tests replace members of the context after the task has started.
   const inner = await start(Object.assign(Object.create(base), { pauses, setWarning, setTables, recordsAt }));
   await pauses.open({ pausing: inner.pausing } as SinkTask, []);

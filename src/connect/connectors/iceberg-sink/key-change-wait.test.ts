@@ -1,0 +1,42 @@
+import { expect, test } from "bun:test";
+import { KeyChangeWait, SEARCHED_OFFSETS_MAX } from "./key-change-wait.ts";
+
+/** The insertion is in partition 0. `search` takes the offset up to which the table has the other partitions. */
+function waitWith(ranges, deletion = null) {
+  const wait = new KeyChangeWait({ topic: "t", partition: 0, offset: 0 }, {});
+  const read = [];
+  const context = {
+    offsetRanges: async () => [{ start: 0, end: 10 }, ...ranges],
+    recordsAt: async ({ topic, partition }, offsets) =>
+      offsets.map((offset) => {
+        read.push(`${partition}@${offset}`);
+        return { origin: { topic, partition, offset } };
+      }),
+  };
+  const isDeletion = ({ origin }) => `${origin.partition}@${origin.offset}` === deletion;
+  return { read, search: (written = 0) => wait.mayDeletionCome(context, () => written, isDeletion) };
+}
+
+test("the search reads only the unread records of the other partitions, and each once", async () => {
+  const { read, search } = waitWith([
+    { start: 0, end: 4 },
+    { start: 1e9, end: 1e9 + 1 },
+  ]);
+  expect([await search(2), await search(3)]).toEqual([false, false]);
+  expect(read).toEqual(["1@2", "1@3", "2@1000000000"]);
+});
+
+test("a deletion counts until the table has it, and again for a table that is further behind", async () => {
+  const { search } = waitWith([{ start: 0, end: 9 }], "1@5");
+  expect([await search(0), await search(5), await search(6), await search(4)]).toEqual([true, true, false, true]);
+});
+
+test("the deletion may come until a long search has ended", async () => {
+  const { read, search } = waitWith([{ start: 0, end: SEARCHED_OFFSETS_MAX + 1 }]);
+  expect([await search(), read.length]).toEqual([true, SEARCHED_OFFSETS_MAX]);
+  expect([await search(), read.length]).toEqual([false, SEARCHED_OFFSETS_MAX + 1]);
+});
+
+test("the deletion may come from a partition whose leader does not respond", async () => {
+  expect(await waitWith([null]).search()).toBe(true);
+});

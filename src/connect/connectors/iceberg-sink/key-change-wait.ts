@@ -1,0 +1,74 @@
+/**
+ * The wait of a key change's insertion for the deletion of the old key, which is in another partition.
+ *
+ * At first the task keeps the insertion, and the records behind it, in memory. When the wait is overdue, the task
+ * searches the unread records of the other partitions for the deletion. If it is there, the insertion is valid, however
+ * long that partition takes, so its own partition pauses. If not, the insertion is rejected: two insertions without a
+ * deletion, each in another partition, would wait for each other for ever.
+ */
+import { partitionName } from "../../../client/topic-partitions.ts";
+import type { SinkTaskContext } from "../../api/connector.ts";
+import type { RecordPosition, SinkRecord } from "../../api/records.ts";
+import type { EndOffsets } from "./table/key-log-files.ts";
+
+/** A wait is overdue when so many records are behind it, or after two commit intervals and a minute. */
+export const HELD_RECORDS_MAX = 50_000;
+export const HELD_MS_MIN = 60_000;
+/** One attempt searches at most so many offsets, because the task's other partitions wait meanwhile. */
+export const SEARCHED_OFFSETS_MAX = 100_000;
+const OFFSETS_PER_READ = 1_000;
+
+export class KeyChangeWait {
+  /** Of the insertion. */
+  readonly origin: RecordPosition;
+  /** Where the topic's partitions ended when the wait began. */
+  readonly ends: EndOffsets;
+  readonly #sinceMs = performance.now();
+  #isOverdue = false;
+  /** By partition: a range of offsets that does not have the deletion. `to` is exclusive. */
+  readonly #searched = new Map<number, { readonly from: number; to: number }>();
+
+  constructor(origin: RecordPosition, ends: EndOffsets) {
+    this.origin = origin;
+    this.ends = ends;
+  }
+
+  /** Once it is true it stays so, although a paused partition holds no records. */
+  checkOverdue(heldCount: number, commitIntervalMs: number): boolean {
+    const waitedMs = performance.now() - this.#sinceMs;
+    this.#isOverdue ||= heldCount > HELD_RECORDS_MAX || waitedMs > HELD_MS_MIN + 2 * commitIntervalMs;
+    return this.#isOverdue;
+  }
+
+  /**
+   * False only if all unread records of the other partitions have been searched, and none is the deletion. The next call
+   * continues the search. `offsetOf` gives the first offset of a partition that the table has not got.
+   * @throws RetriableError
+   */
+  async mayDeletionCome(
+    context: Pick<SinkTaskContext, "offsetRanges" | "recordsAt">,
+    offsetOf: (partition: string) => number,
+    isDeletion: (record: SinkRecord) => boolean,
+  ): Promise<boolean> {
+    const { topic } = this.origin;
+    let budget = SEARCHED_OFFSETS_MAX;
+    for (const [partition, range] of (await context.offsetRanges(topic)).entries()) {
+      if (partition === this.origin.partition) continue;
+      if (range === null || context.recordsAt === undefined) return true;
+      const from = Math.max(range.start, offsetOf(partitionName({ topic, partition })));
+      const earlier = this.#searched.get(partition);
+      const searched = earlier && earlier.from <= from && from <= earlier.to ? earlier : { from, to: from };
+      this.#searched.set(partition, searched);
+      while (searched.to < range.end) {
+        if (budget <= 0) return true;
+        const length = Math.min(OFFSETS_PER_READ, range.end - searched.to);
+        const offsets = Array.from({ length }, (_, at) => searched.to + at);
+        const deletion = (await context.recordsAt({ topic, partition }, offsets)).find(isDeletion);
+        searched.to = deletion?.origin.offset ?? searched.to + length;
+        if (deletion !== undefined) return true;
+        budget -= length;
+      }
+    }
+    return false;
+  }
+}
