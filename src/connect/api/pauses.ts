@@ -12,7 +12,7 @@ export interface Rejection {
   /** What an operator can do, apart from `errors.tolerance=all`. */
   readonly remedy: string;
   /** The record only waits for one of another partition, so `errors.tolerance=all` does not skip it. */
-  readonly isValid?: boolean;
+  readonly isWait?: boolean;
   /** The table that the status lists as incomplete, and the topic that its source gave it. */
   readonly copy?: { readonly table: string; readonly topic: string };
   /** A later snapshot of the record's table makes the record needless. */
@@ -52,6 +52,8 @@ export interface PauseControl {
   pause(record: SinkRecord, rejection: Rejection): void;
   /** Whether the record is rejected, or follows one that is. The worker delivers it again when it is its turn. */
   isPaused(origin: RecordPosition): boolean;
+  /** The task has kept these records in memory, and drops them because they are paused. It gets them again. */
+  giveBack(origins: readonly RecordPosition[]): void;
   /** Whether the record has waited behind a pause, so that newer records of other partitions may be written already. */
   isLate(origin: RecordPosition): boolean;
   /** For a record behind a rejected one that the same request has taken to the target. */

@@ -117,8 +117,10 @@ export class Dispatcher {
     try {
       await this.#write(held);
     } finally {
-      if (this.#pauses.isPaused((held.at(-1) as SinkRecord).origin)) assigned.held = [];
-      else if (assigned.next > next) assigned.held = held.filter(({ origin }) => origin.offset >= assigned.next);
+      if (this.#pauses.isPaused((held.at(-1) as SinkRecord).origin)) {
+        this.#pauses.giveBack(held.map(({ origin }) => origin).filter((origin) => this.#pauses.isPaused(origin)));
+        assigned.held = [];
+      } else if (assigned.next > next) assigned.held = held.filter(({ origin }) => origin.offset >= assigned.next);
     }
     return assigned.next > next;
   }

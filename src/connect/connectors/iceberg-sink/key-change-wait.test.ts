@@ -37,6 +37,14 @@ test("the deletion may come until a long search has ended", async () => {
   expect([await search(), read.length]).toEqual([false, SEARCHED_OFFSETS_MAX + 1]);
 });
 
+test("the search ends although the partition grows faster", async () => {
+  const range = { start: 0, end: SEARCHED_OFFSETS_MAX + 1 };
+  const { search } = waitWith([range]);
+  await search();
+  range.end *= 3;
+  expect(await search()).toBe(false);
+});
+
 test("the deletion may come from a partition whose leader does not respond", async () => {
   expect(await waitWith([null]).search()).toBe(true);
 });

@@ -27,6 +27,8 @@ export class KeyChangeWait {
   #isOverdue = false;
   /** By partition: a range of offsets that does not have the deletion. `to` is exclusive. */
   readonly #searched = new Map<number, { readonly from: number; to: number }>();
+  /** By partition: where it ended when the search began. A search could never catch up with a busy partition. */
+  readonly #searchEnds = new Map<number, number>();
 
   constructor(origin: RecordPosition, ends: EndOffsets) {
     this.origin = origin;
@@ -41,8 +43,8 @@ export class KeyChangeWait {
   }
 
   /**
-   * False only if all unread records of the other partitions have been searched, and none is the deletion. The next call
-   * continues the search. `offsetOf` gives the first offset of a partition that the table has not got.
+   * False only if all unread records of the other partitions have been searched, and none is the deletion. The next
+   * call continues the search. `offsetOf` gives the first offset of a partition that the table has not got.
    * @throws RetriableError
    */
   async mayDeletionCome(
@@ -52,16 +54,20 @@ export class KeyChangeWait {
   ): Promise<boolean> {
     const { topic } = this.origin;
     let budget = SEARCHED_OFFSETS_MAX;
-    for (const [partition, range] of (await context.offsetRanges(topic)).entries()) {
+    const ranges = await context.offsetRanges(topic);
+    for (const [partition, range] of ranges.entries())
+      if (range !== null) this.#searchEnds.getOrInsert(partition, range.end);
+    for (const [partition, range] of ranges.entries()) {
       if (partition === this.origin.partition) continue;
       if (range === null || context.recordsAt === undefined) return true;
       const from = Math.max(range.start, offsetOf(partitionName({ topic, partition })));
       const earlier = this.#searched.get(partition);
       const searched = earlier && earlier.from <= from && from <= earlier.to ? earlier : { from, to: from };
       this.#searched.set(partition, searched);
-      while (searched.to < range.end) {
+      const end = this.#searchEnds.get(partition) as number;
+      while (searched.to < end) {
         if (budget <= 0) return true;
-        const length = Math.min(OFFSETS_PER_READ, range.end - searched.to);
+        const length = Math.min(OFFSETS_PER_READ, end - searched.to);
         const offsets = Array.from({ length }, (_, at) => searched.to + at);
         const deletion = (await context.recordsAt({ topic, partition }, offsets)).find(isDeletion);
         searched.to = deletion?.origin.offset ?? searched.to + length;

@@ -409,6 +409,40 @@ test.each([
   expect([members[0].seen.warning, members[0].seen.tables]).toEqual([null, []]);
 });
 
+test.each([1, 2])(
+  "a record that is compacted behind an overdue key change is missed (read in call %d)",
+  async (call) => {
+    const lake = lakeWith(UPSERT);
+    lake.produce([put(0, "large")], 0);
+    lake.produce([], 1);
+    const member = await Member.join(lake, [1, 0]);
+    await drain(lake, [member]);
+    const [deletion, insertion] = keyChange(0, 1);
+    lake.produce([deletion], 0);
+    lake.produce([insertion, put(3, "compacted"), put(3, "kept")], 1);
+    await member.read(1, call === 1 ? 3 : 1);
+    skipMs(HELD_MS_MIN + 1);
+    await member.read(1);
+    member.compact(1, 1);
+    await drain(lake, [member]);
+    expect(member.seen.tables).toMatchObject([{ table: "db.t", state: "incomplete" }]);
+  },
+);
+
+test("a key change that the source sends twice keeps its value", async () => {
+  const lake = lakeWith(UPSERT);
+  const event = (op, after) => ({ op, before: null, after, source: { lsn: 7 } });
+  const [deletion, insertion] = keyChange(0, 1);
+  const change = [
+    { ...deletion, value: event("d", null) },
+    { ...insertion, value: event("c", insertion.value) },
+  ];
+  const { write, seen } = await lake.start();
+  await write([put(0, "large"), ...change]);
+  await write(change);
+  expect([await pairsIn(lake), seen.tables]).toEqual([["1=large"], []]);
+});
+
 test("two new keys whose deletions are in no partition do not wait for each other for ever", async () => {
   const lake = lakeWith({ ...UPSERT, ...TOLERANT });
   lake.produce([put(0, "zero"), keyChange(2, 3)[1]], 0);

@@ -45,14 +45,16 @@ const AWAITS_DELETION =
 
 /** For the insertion of a key change. See `KeyChangeWait`. */
 export function overdueWaitOf(record: SinkRecord, names: readonly string[], tables: OpenTables): Rejection {
+  const rejection = rejectionOf(record, new Error(AWAITS_DELETION), names, tables, true);
+  const rebuild = `. If they wait for each other, run: ${rereadCommand(rejection.copy?.topic ?? record.origin.topic)}`;
   return {
-    ...rejectionOf(record, new Error(AWAITS_DELETION), names, tables, true),
+    ...rejection,
     cause: AWAITS_DELETION,
     publicCause: AWAITS_DELETION,
     remedy:
-      "the pause ends when the sink has written that deletion, so check that the topic's other partitions make " +
-      "progress. With REPLICA IDENTITY FULL on the source table, later key changes do not wait",
-    isValid: true,
+      "The pause ends when the sink has written that deletion, or has searched the topic without finding it. " +
+      `Check that the topic's other partitions make progress${rejection.yieldsToSnapshot ? rebuild : ""}`,
+    isWait: true,
     // A later change of the row's key takes the value from this record.
     isEndedBy: () => false,
   };

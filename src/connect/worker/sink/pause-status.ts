@@ -14,10 +14,8 @@ export interface ShownPause {
 
 const EXPLAINED_MAX = 5;
 
-export const remedyOf = ({ remedy, isValid }: Rejection): string =>
-  isValid
-    ? `The record is valid: ${remedy}`
-    : `errors.tolerance=all would skip this record and all later bad ones. To keep it: ${remedy}`;
+export const remedyOf = ({ remedy, isWait }: Rejection): string =>
+  isWait ? remedy : `errors.tolerance=all would skip this record and all later bad ones. To keep it: ${remedy}`;
 
 function reasonOf({ record: { origin }, rejection }: ShownPause): string {
   const place = `offset ${origin.offset} of ${partitionName(origin)}`;

@@ -19,6 +19,12 @@ export interface StoredRow {
   readonly position: number;
 }
 
+/** The row that the deletion of a key change has found. */
+export interface MovedRow extends StoredRow {
+  /** The source's LSN of that key change. Absent if the record has none, and in the files of 1.0.0-rc.1 and earlier. */
+  readonly lsn?: string;
+}
+
 /** By topic and partition. 0 for a partition without records, and null for one whose end is not known. */
 export type EndOffsets = Readonly<Record<string, readonly (number | null)[]>>;
 
@@ -31,8 +37,11 @@ export interface KeyLogHeader {
    * Debezium sends a change of a primary key as a deletion and an insert, and the insert may lack unchanged large
    * values. This has the place of each row that the commit has deleted for such a change, by the old and the new key,
    * so that the insert can take those values from it.
+   *
+   * The same two keys can be in several changes, each with other values. So a deletion with an LSN has a second entry,
+   * whose name ends with `@LSN`. That one is null if the deletion has found no row. Earlier releases read only the first.
    */
-  readonly movedRows: Readonly<Record<string, StoredRow>>;
+  readonly movedRows: Readonly<Record<string, MovedRow | null>>;
 }
 
 /** Where the last record of a key came from. A record without a timestamp has -1. */

@@ -42,9 +42,9 @@ import {
   type KeyLogState,
   keyLogNameOf,
   keyLogSuffixOf,
+  type MovedRow,
   parseKeyLogName,
   readKeyLogFile,
-  type StoredRow,
   writeKeyLogFile,
 } from "./key-log-files.ts";
 import { KeyStore, shortKeyOf, TRANSACTION_KEYS } from "./key-store.ts";
@@ -196,7 +196,7 @@ export class KeyLog {
   }
 
   /** Where the row was that a commit has deleted because its primary key changed. See `KeyLogHeader.movedRows`. */
-  movedRow(change: string): StoredRow | undefined {
+  movedRow(change: string): MovedRow | null | undefined {
     const numbers = [...this.#files.keys()].sort((a, b) => b - a);
     return numbers.map((number) => this.#files.get(number)?.movedRows[change]).find((row) => row !== undefined);
   }

@@ -20,6 +20,7 @@ import {
   AwaitsOldRow,
   hasHeader,
   hasUnavailableValue,
+  isDeletionOf,
   keyChangeOf,
   keyInHeader,
   NEW_KEY_HEADER,
@@ -179,11 +180,17 @@ export class RowWriter {
     if (this.isKeyless) return;
     const key = this.#layout.keyOf(record, change, null);
     const newKey = keyInHeader(record, NEW_KEY_HEADER, this.#layout);
-    const moved = newKey === null ? null : await (this.upserts as Upserts).locate(key, this.batch);
+    if (newKey === null) {
+      this.#add(record, change, null);
+      return;
+    }
+    const upserts = this.upserts as Upserts;
+    await upserts.sync();
+    const moved = await upserts.locate(key, this.batch);
     this.#add(record, change, null);
-    if (newKey === null || moved === null) return;
-    this.batch?.movedRows.set(keyChangeOf(key, newKey), moved);
-    this.batch?.topics.add(record.origin.topic);
+    const batch = this.batch as Batch;
+    upserts.noteMovedRow(keyChangeOf(record, key, newKey), moved, batch);
+    batch.topics.add(record.origin.topic);
   }
 
   /** The row that an update changes, in the table's current schema. @throws AwaitsOldRow */
@@ -192,8 +199,8 @@ export class RowWriter {
     const oldKey = keyInHeader(record, OLD_KEY_HEADER, this.#layout);
     let stored: StoredRow | null | undefined;
     if (oldKey !== null) {
-      stored = await upserts.movedRow(keyChangeOf(oldKey, key), this.batch);
-      const isDeletion = (other: SinkRecord): boolean => keyInHeader(other, NEW_KEY_HEADER, this.#layout) === key;
+      stored = await upserts.movedRow(keyChangeOf(record, oldKey, key), this.batch);
+      const isDeletion = (other: SinkRecord): boolean => isDeletionOf(other, record, key, this.#layout);
       // Until its deletion, the old key's row may still get other values.
       if (stored === undefined && (await surroundings.mayHaveEarlierRecords(isDeletion))) throw new AwaitsOldRow();
     } else if (hasHeader(record, OLD_KEY_HEADER)) return null;

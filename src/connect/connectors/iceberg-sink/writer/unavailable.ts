@@ -5,7 +5,7 @@ import type { Value } from "../../../api/schema.ts";
 import { parseJsonValue } from "../../../values/json-input.ts";
 import { bufferOf, isStruct } from "../../../values/schemas.ts";
 import type { Placeholder } from "../../postgres/placeholder.ts";
-import { fieldsOf } from "../../sink-support/values.ts";
+import { fieldsOf, plainText } from "../../sink-support/values.ts";
 import { type Change, DELETION } from "../rows/changes.ts";
 import type { Layout } from "./layout.ts";
 
@@ -53,4 +53,34 @@ export function keyInHeader(record: SinkRecord, name: string, layout: Layout): s
   }
 }
 
-export const keyChangeOf = (oldKey: string, newKey: string): string => `${oldKey}>${newKey}`;
+/** What the deletion and the insertion of one key change have in common. */
+export interface KeyChange {
+  /** The old key and the new key. */
+  readonly keys: string;
+  /** PostgreSQL's position of the change. Null for a tombstone, and for a row without its envelope. */
+  readonly lsn: string | null;
+}
+
+export const keyChangeOf = (record: SinkRecord, oldKey: string, newKey: string): KeyChange => ({
+  keys: `${oldKey}>${newKey}`,
+  lsn: lsnOf(record),
+});
+
+function lsnOf({ value }: SinkRecord): string | null {
+  if (memberOf(value, "op") === null) return null;
+  const lsn = memberOf(memberOf(value, "source"), "lsn");
+  return lsn === null ? null : plainText(null, lsn);
+}
+
+function memberOf(value: Value, name: string): Value {
+  if (value instanceof Map) return value.get(name) ?? null;
+  return isStruct(value) ? (value[name] ?? null) : null;
+}
+
+/** Whether `other` is the deletion that belongs to the insertion of `newKey`. */
+export function isDeletionOf(other: SinkRecord, insertion: SinkRecord, newKey: string, layout: Layout): boolean {
+  if (keyInHeader(other, NEW_KEY_HEADER, layout) !== newKey) return false;
+  const lsn = lsnOf(insertion);
+  // The deletion of a later change can be behind a record that waits for this insertion's partition.
+  return lsn === null ? (other.timestamp ?? 0) <= (insertion.timestamp ?? Infinity) : lsnOf(other) === lsn;
+}

@@ -6,12 +6,13 @@ import type { TableOptions } from "../settings.ts";
 import { type Deletes, Positions, writeDeletes } from "../table/deletes.ts";
 import { KeyIndex } from "../table/key-index.ts";
 import { KeyLog } from "../table/key-log.ts";
-import type { EndOffsets, StoredRow } from "../table/key-log-files.ts";
+import type { EndOffsets, MovedRow, StoredRow } from "../table/key-log-files.ts";
 import type { Progress } from "../table/progress.ts";
 import { converted, schemasSince } from "../table/retype.ts";
 import { stateOf } from "../table/state.ts";
 import type { Table } from "../table/table.ts";
 import type { Batch } from "./batch.ts";
+import type { KeyChange } from "./unavailable.ts";
 
 /** What upserts add to a commit. */
 export interface UpsertAttempt {
@@ -115,12 +116,35 @@ export class Upserts {
     return found ? { path: found.file.path, sizeBytes: found.file.sizeBytes, position: found.position } : null;
   }
 
-  /** The row that was deleted for a change of its key. Null if its file is gone, and undefined if none is known. */
-  async movedRow(keyChange: string, batch: Batch | null): Promise<StoredRow | null | undefined> {
+  /** Remembers the row that the deletion of a key change has found, or that it has found none. It needs `sync`. */
+  noteMovedRow({ keys, lsn }: KeyChange, row: StoredRow | null, batch: Batch): void {
+    if (lsn === null) {
+      if (row !== null) batch.movedRows.set(keys, row);
+      return;
+    }
+    // A source can send a change twice. Its second deletion then finds no row, or a later one.
+    if (this.#entryOf(`${keys}@${lsn}`, batch) !== undefined) return;
+    batch.movedRows.set(`${keys}@${lsn}`, row);
+    if (row !== null) batch.movedRows.set(keys, { ...row, lsn });
+  }
+
+  /**
+   * The row that was deleted for a change of its key. Null if there was none or its file is gone, and undefined if the
+   * deletion is not known.
+   */
+  async movedRow({ keys, lsn }: KeyChange, batch: Batch | null): Promise<StoredRow | null | undefined> {
     await this.sync();
-    const row = batch?.movedRows.get(keyChange) ?? this.#log.movedRow(keyChange);
-    if (row === undefined || this.#cached?.name.endsWith(row.path)) return row;
+    let row = lsn === null ? undefined : this.#entryOf(`${keys}@${lsn}`, batch);
+    if (row === undefined) {
+      const latest = this.#entryOf(keys, batch);
+      if (lsn === null || latest?.lsn === undefined) row = latest;
+    }
+    if (!row || this.#cached?.name.endsWith(row.path)) return row;
     return (await this.#table.files.find(row.path, 0, 1)) === null ? null : row;
+  }
+
+  #entryOf(name: string, batch: Batch | null): MovedRow | null | undefined {
+    return batch?.movedRows.has(name) ? batch.movedRows.get(name) : this.#log.movedRow(name);
   }
 
   async read({ path, sizeBytes, position }: StoredRow): Promise<CellReader> {

@@ -10,6 +10,8 @@ export interface PausingTestTask extends Required<Pick<SinkTask, "open" | "put" 
   close(partitions: readonly TopicPartition[]): void;
   missedRecords(partitions: readonly TopicPartition[], cause: string): void;
   skippedChange(origin: RecordPosition): void;
+  /** The record is not read again. */
+  compact(origin: RecordPosition): void;
 }
 
 /** `marks` stands for the group's offsets, which `flush` commits to it. Share it to start a later task. */
@@ -83,6 +85,7 @@ export async function startPausing(
       for (const name of partitions.map(partitionName)) for (const each of [logs, seeks]) each.delete(name);
       void inner.close?.(partitions);
     },
+    compact: (origin) => void logOf(origin).delete(origin.offset),
     stop: () => inner.stop?.(),
     heldPositions: () => [...(inner.heldPositions?.() ?? []), ...pauses.positions],
     missedRecords: (partitions, cause) => inner.missedRecords?.(partitions, cause),
