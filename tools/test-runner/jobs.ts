@@ -44,6 +44,8 @@ export function jobNameOf(file: string): string {
 /** In the long tier no other file runs beside these. They saturate two cores, or rebuild dist/. */
 const RUN_ALONE = [
   "compat-tests/apache/suite/lanes/",
+  // The gate's nodes have a higher priority and starve other jobs. Beside another gate, they put off what it measures.
+  "compat-tests/upgrades/regress/",
   "compat-tests/upgrades/systemd/",
   "tests/docs/newest-tools.test.ts",
   "tests/docs/production-cluster/",
