@@ -429,18 +429,45 @@ test.each([1, 2])(
   },
 );
 
+const withLsn = (change) =>
+  change.map((record) => ({
+    ...record,
+    value: { op: record.value ? "c" : "d", before: null, after: record.value, source: { lsn: 7 } },
+  }));
+
 test("a key change that the source sends twice keeps its value", async () => {
   const lake = lakeWith(UPSERT);
-  const event = (op, after) => ({ op, before: null, after, source: { lsn: 7 } });
-  const [deletion, insertion] = keyChange(0, 1);
-  const change = [
-    { ...deletion, value: event("d", null) },
-    { ...insertion, value: event("c", insertion.value) },
-  ];
+  const change = withLsn(keyChange(0, 1));
   const { write, seen } = await lake.start();
   await write([put(0, "large"), ...change]);
   await write(change);
   expect([await pairsIn(lake), seen.tables]).toEqual([["1=large"], []]);
+});
+
+test("a key change that the source sends twice keeps its value if a commit comes between its halves", async () => {
+  const lake = lakeWith(UPSERT);
+  const [deletion, insertion] = withLsn(keyChange(0, 1));
+  lake.produce([], 1);
+  const member = await Member.join(lake, [0, 1]);
+  for (let sent = 0; sent < 2; sent++) {
+    lake.produce([put(0, "large"), deletion], 0);
+    lake.produce([insertion], 1);
+    await member.read(0);
+    if (sent === 1) await member.flush();
+    await member.read(1);
+    await member.flush();
+  }
+  expect([await pairsIn(lake), member.seen.tables]).toEqual([["1=large"], []]);
+});
+
+test("without an LSN, a new key does not wait for a later deletion if its own has found no row", async () => {
+  const lake = lakeWith({ ...UPSERT, ...TOLERANT });
+  lake.produce([put(2, "two")], 0);
+  for (const record of [...keyChange(0, 1), ...keyChange(1, 0), ...keyChange(0, 1), ...keyChange(1, 0)])
+    lake.produce([{ ...record, timestamp: 1 }], record.key.id);
+  const member = await Member.join(lake, [0, 1]);
+  await drain(lake, [member], () => skipMs(HELD_MS_MIN + 1));
+  expect([await pairsIn(lake), member.seen.rejected.length]).toEqual([["2=two"], 4]);
 });
 
 test("two new keys whose deletions are in no partition do not wait for each other for ever", async () => {

@@ -39,7 +39,8 @@ export interface KeyLogHeader {
    * so that the insert can take those values from it.
    *
    * The same two keys can be in several changes, each with other values. So a deletion with an LSN has a second entry,
-   * whose name ends with `@LSN`. That one is null if the deletion has found no row. Earlier releases read only the first.
+   * whose name ends with `@LSN`. That one is null if the deletion has found no row; without an LSN, the name of such a
+   * null ends with `@`. Earlier releases read only the first entry.
    */
   readonly movedRows: Readonly<Record<string, MovedRow | null>>;
 }

@@ -199,8 +199,11 @@ export class RowWriter {
     const oldKey = keyInHeader(record, OLD_KEY_HEADER, this.#layout);
     let stored: StoredRow | null | undefined;
     if (oldKey !== null) {
-      stored = await upserts.movedRow(keyChangeOf(record, oldKey, key), this.batch);
-      const isDeletion = (other: SinkRecord): boolean => isDeletionOf(other, record, key, this.#layout);
+      const change = keyChangeOf(record, oldKey, key);
+      stored = await upserts.movedRow(change, this.batch);
+      // If a deletion that found no row was this change's own, an unread one is of a later change, and may wait for it.
+      const mayBeRead = upserts.hasDeletedNoRow(change, this.batch);
+      const isDeletion = (other: SinkRecord): boolean => !mayBeRead && isDeletionOf(other, record, key, this.#layout);
       // Until its deletion, the old key's row may still get other values.
       if (stored === undefined && (await surroundings.mayHaveEarlierRecords(isDeletion))) throw new AwaitsOldRow();
     } else if (hasHeader(record, OLD_KEY_HEADER)) return null;

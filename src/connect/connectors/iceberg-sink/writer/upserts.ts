@@ -120,12 +120,19 @@ export class Upserts {
   noteMovedRow({ keys, lsn }: KeyChange, row: StoredRow | null, batch: Batch): void {
     if (lsn === null) {
       if (row !== null) batch.movedRows.set(keys, row);
+      else if (this.#entryOf(keys, batch) === undefined) batch.movedRows.set(`${keys}@`, null);
       return;
     }
-    // A source can send a change twice. Its second deletion then finds no row, or a later one.
-    if (this.#entryOf(`${keys}@${lsn}`, batch) !== undefined) return;
-    batch.movedRows.set(`${keys}@${lsn}`, row);
-    if (row !== null) batch.movedRows.set(keys, { ...row, lsn });
+    // A source can send a change twice. Its second deletion then finds no row, or a later one. The first one's entry is
+    // written again, because its file may leave the log before the second insertion is read.
+    const first = this.#entryOf(`${keys}@${lsn}`, batch) ?? row;
+    batch.movedRows.set(`${keys}@${lsn}`, first);
+    if (first !== null) batch.movedRows.set(keys, { ...first, lsn });
+  }
+
+  /** For a change without an LSN: whether a deletion with its keys has found no row. It needs `sync`. */
+  hasDeletedNoRow({ keys, lsn }: KeyChange, batch: Batch | null): boolean {
+    return lsn === null && this.#entryOf(`${keys}@`, batch) === null;
   }
 
   /**
