@@ -460,6 +460,14 @@ test("a key change that the source sends twice keeps its value if a commit comes
   expect([await pairsIn(lake), member.seen.tables]).toEqual([["1=large"], []]);
 });
 
+test("a key change that has found no row does not take a later row when the source sends it again", async () => {
+  const lake = lakeWith({ ...UPSERT, ...TOLERANT });
+  const records = [...withLsn(keyChange(0, 1)), put(0, "another")];
+  const { write, seen } = await lake.start();
+  await write([put(2, "two"), ...records, ...records]);
+  expect([await pairsIn(lake), seen.rejected.length]).toEqual([["0=another", "2=two"], 2]);
+});
+
 test("without an LSN, a new key does not wait for a later deletion if its own has found no row", async () => {
   const lake = lakeWith({ ...UPSERT, ...TOLERANT });
   lake.produce([put(2, "two")], 0);

@@ -125,7 +125,8 @@ export class Upserts {
     }
     // A source can send a change twice. Its second deletion then finds no row, or a later one. The first one's entry is
     // written again, because its file may leave the log before the second insertion is read.
-    const first = this.#entryOf(`${keys}@${lsn}`, batch) ?? row;
+    const known = this.#entryOf(`${keys}@${lsn}`, batch);
+    const first = known === undefined ? row : known;
     batch.movedRows.set(`${keys}@${lsn}`, first);
     if (first !== null) batch.movedRows.set(keys, { ...first, lsn });
   }
