@@ -24,6 +24,11 @@ longTest("0.9 replays less, writes more, stalls and fills a disk", async () => {
   expect(found).toContain("day: least free space, MiB");
 });
 
+longTest("0.9 skips a row that a sink's table rejects", async () => {
+  const found = await regressionsBetween(RELEASE_1_0_RC_1, RELEASE_0_9, planOf(3), 1);
+  expect(found).toContain("day: differences in the sink's table");
+});
+
 longTest("0.8 loses records with acks=1, and copies whole replicas", async () => {
   const found = await regressionsBetween(RELEASE_0_7, RELEASE_0_8, basicPlan(4), 1);
   expect(found).toContain("cuts: records lost with acks=1");
