@@ -261,8 +261,8 @@ export class Dispatcher {
     }
     const writer = existing ?? (await this.#tables.create(name, record, change, shape));
     if (record.origin.offset < (writer.claims.get(assigned.name)?.next ?? 0)) return;
-    const mayHaveEarlierRecords = (isDeletion: (other: SinkRecord) => boolean) =>
-      this.#mayHaveEarlierRecords(writer, assigned, record, isDeletion);
+    const mayHaveEarlierRecords = (isDeletion: (other: SinkRecord) => boolean, expectsDeletion: boolean) =>
+      this.#mayHaveEarlierRecords(writer, assigned, record, isDeletion, expectsDeletion);
     const endOffsets = () => readingEnds(this.#context, assigned.topic);
     await writer.followReading({ record, change, mark, shape, endOffsets });
     if (writer.rebuilder.isOutdated(record, mark)) return writer.skip(assigned.name, record.origin.offset);
@@ -354,6 +354,7 @@ export class Dispatcher {
     assigned: Assigned,
     { origin }: SinkRecord,
     isDeletion: (other: SinkRecord) => boolean,
+    expectsDeletion: boolean,
   ): Promise<boolean> {
     if (assigned.wait?.origin.offset !== origin.offset)
       assigned.wait = new KeyChangeWait(origin, await this.#assignment.endsOf([assigned.topic]));
@@ -362,7 +363,7 @@ export class Dispatcher {
     const { progress } = writer;
     const offsetOf = (name: string): number =>
       name === assigned.name ? Infinity : Math.max(writer.claims.get(name)?.next ?? 0, progress[name]?.offset ?? 0);
-    if (isReadUpTo(wait.ends, offsetOf)) return false;
+    if (!expectsDeletion && isReadUpTo(wait.ends, offsetOf)) return false;
     if (wait.checkOverdue(assigned.held.length, this.#config["iceberg.control.commit.interval-ms"])) {
       if (await wait.mayDeletionCome(this.#context, offsetOf, isDeletion)) throw new OverdueOldRow();
       throw new DataError(

@@ -374,7 +374,7 @@ test.each([1, 2])("the new key waits for the old key's partition, with %d tasks"
   expect(await pairsIn(lake)).toEqual(["1=second", "2=later", "3=behind"]);
 });
 
-test("the new key takes the old key's row if no deletion can come", async () => {
+test("without an LSN, the new key takes the old key's row if no deletion can come", async () => {
   const lake = lakeWith(UPSERT);
   lake.produce([put(0, "zero"), put(2, "two")], 0);
   lake.produce([keyChange(0, 1)[1]], 1);
@@ -466,6 +466,36 @@ test("a key change that has found no row does not take a later row when the sour
   const { write, seen } = await lake.start();
   await write([put(2, "two"), ...records, ...records]);
   expect([await pairsIn(lake), seen.rejected.length]).toEqual([["0=another", "2=two"], 2]);
+});
+
+test("a new key that reaches its partition late does not take a later row of the old key", async () => {
+  const lake = lakeWith({ ...UPSERT, ...TOLERANT });
+  const [deletion, insertion] = withLsn(keyChange(0, 1));
+  lake.produce([put(0, "large"), deletion], 0);
+  lake.produce([], 1);
+  const member = await Member.join(lake, [0, 1]);
+  await drain(lake, [member]);
+  lake.produce([put(0, "another")], 0);
+  await drain(lake, [member]);
+  lake.produce([insertion], 1);
+  await drain(lake, [member], () => skipMs(HELD_MS_MIN + 1));
+  expect([await pairsIn(lake), member.seen.places]).toEqual([["0=another"], ["1@0"]]);
+});
+
+test.each([1, 2])("a new key waits for a deletion that reaches its partition late (%d tasks)", async (tasks) => {
+  const lake = lakeWith(UPSERT);
+  const [deletion, insertion] = withLsn(keyChange(0, 1));
+  lake.produce([put(0, "first")], 0);
+  lake.produce([], 1);
+  const members =
+    tasks === 1 ? [await Member.join(lake, [1, 0])] : [await Member.join(lake, [1]), await Member.join(lake, [0])];
+  await drain(lake, members);
+  lake.produce([insertion], 1);
+  await members[0].read(1);
+  await members[0].flush();
+  lake.produce([put(0, "second"), deletion], 0);
+  await drain(lake, members);
+  expect([await pairsIn(lake), members[0].seen.tables]).toEqual([["1=second"], []]);
 });
 
 test("without an LSN, a new key does not wait for a later deletion if its own has found no row", async () => {

@@ -35,9 +35,10 @@ export interface Surroundings {
   inferShape(): Shape | null;
   /**
    * Whether the other partitions of the record's topic may have an earlier record that the table has not got.
-   * `isDeletion` recognizes the deletion of the record's old key. @throws DataError or OverdueOldRow
+   * `isDeletion` recognizes the deletion of the record's old key. With `expectsDeletion`, that counts even if it is not
+   * in the topic yet. @throws DataError or OverdueOldRow
    */
-  mayHaveEarlierRecords(isDeletion: (other: SinkRecord) => boolean): Promise<boolean>;
+  mayHaveEarlierRecords(isDeletion: (other: SinkRecord) => boolean, expectsDeletion: boolean): Promise<boolean>;
 }
 
 export class RowWriter {
@@ -204,8 +205,14 @@ export class RowWriter {
       // If a deletion that found no row was this change's own, an unread one is of a later change, and may wait for it.
       const mayBeRead = upserts.hasDeletedNoRow(change, this.batch);
       const isDeletion = (other: SinkRecord): boolean => !mayBeRead && isDeletionOf(other, record, key, this.#layout);
-      // Until its deletion, the old key's row may still get other values.
-      if (stored === undefined && (await surroundings.mayHaveEarlierRecords(isDeletion))) throw new AwaitsOldRow();
+      // Until its deletion, the old key's row may still get other values. And after it, another row may get that key.
+      // So only a record without an LSN takes the old key's present row: unwrapping can drop the deletions.
+      const needsDeletion = change.lsn !== null;
+      if (stored === undefined) {
+        const expectsDeletion = needsDeletion && upserts.has(oldKey, this.batch);
+        if (await surroundings.mayHaveEarlierRecords(isDeletion, expectsDeletion)) throw new AwaitsOldRow();
+        if (needsDeletion) return null;
+      }
     } else if (hasHeader(record, OLD_KEY_HEADER)) return null;
     if (stored === undefined) {
       const inMemory = this.batch?.rows.get(oldKey ?? key);
