@@ -357,18 +357,21 @@ export class Dispatcher {
     expectsDeletion: boolean,
   ): Promise<boolean> {
     if (assigned.wait?.origin.offset !== origin.offset)
-      assigned.wait = new KeyChangeWait(origin, await this.#assignment.endsOf([assigned.topic]));
+      assigned.wait = new KeyChangeWait(origin, await this.#assignment.endsOf([assigned.topic]), assigned.wait);
     const { wait } = assigned;
     await writer.readState();
     const { progress } = writer;
     const offsetOf = (name: string): number =>
       name === assigned.name ? Infinity : Math.max(writer.claims.get(name)?.next ?? 0, progress[name]?.offset ?? 0);
-    if (!expectsDeletion && isReadUpTo(wait.ends, offsetOf)) return false;
-    if (wait.checkOverdue(assigned.held.length, this.#config["iceberg.control.commit.interval-ms"])) {
+    // In a topic with one partition, the deletion would have come first.
+    const mayBeLate = expectsDeletion && wait.ends[assigned.topic]?.length !== 1;
+    if (!mayBeLate && isReadUpTo(wait.ends, offsetOf)) return false;
+    const intervalMs = this.#config["iceberg.control.commit.interval-ms"];
+    if ((mayBeLate && wait.hasWaitedBehindAnother) || wait.checkOverdue(assigned.held.length, intervalMs)) {
       if (await wait.mayDeletionCome(this.#context, offsetOf, isDeletion)) throw new OverdueOldRow();
       throw new DataError(
-        "The record changes a key and lacks an unchanged value, and no other partition has the deletion of the old " +
-          "key: set REPLICA IDENTITY FULL on the source table",
+        "The record changes a key and lacks an unchanged value, and the deletion of the old key was not " +
+          "found: set REPLICA IDENTITY FULL on the source table",
       );
     }
     this.#waiting.add(writer);

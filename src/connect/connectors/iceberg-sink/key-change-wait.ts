@@ -29,10 +29,19 @@ export class KeyChangeWait {
   readonly #searched = new Map<number, { readonly from: number; to: number }>();
   /** By partition: where it ended when the search began. A search could never catch up with a busy partition. */
   readonly #searchEnds = new Map<number, number>();
+  /** The insertions below this offset were in the partition during the whole of a wait that has found no deletion. */
+  #overdueBelow: number;
 
-  constructor(origin: RecordPosition, ends: EndOffsets) {
+  /** `previous` is the partition's last wait. */
+  constructor(origin: RecordPosition, ends: EndOffsets, previous?: KeyChangeWait | null) {
     this.origin = origin;
     this.ends = ends;
+    this.#overdueBelow = previous ? previous.#overdueBelow : 0;
+  }
+
+  /** A source that skips deletions would otherwise make each of its key changes wait for the whole time. */
+  get hasWaitedBehindAnother(): boolean {
+    return this.origin.offset < this.#overdueBelow;
   }
 
   /** Once it is true it stays so, although a paused partition holds no records. */
@@ -75,6 +84,7 @@ export class KeyChangeWait {
         budget -= length;
       }
     }
+    if (this.#isOverdue) this.#overdueBelow = this.ends[topic]?.[this.origin.partition] ?? 0;
     return false;
   }
 }

@@ -498,6 +498,25 @@ test.each([1, 2])("a new key waits for a deletion that reaches its partition lat
   expect([await pairsIn(lake), members[0].seen.tables]).toEqual([["1=second"], []]);
 });
 
+test.each([1, 2])("key changes without deletions share one wait, or none (%d partitions)", async (partitions) => {
+  const lake = lakeWith({ ...UPSERT, ...TOLERANT });
+  const all = [0, 1].slice(0, partitions);
+  const insertionOf = (id: number) => withLsn(keyChange(id, id + 10))[1];
+  for (const id of [0, 1, 2, 3]) lake.produce([put(id, "large")], id % partitions);
+  const member = await Member.join(lake, all);
+  await drain(lake, [member]);
+  for (const id of [0, 1, 2, 3]) lake.produce([insertionOf(id)], id % partitions);
+  for (const partition of all) await member.read(partition);
+  if (partitions > 1) skipMs(HELD_MS_MIN + 1);
+  await drain(lake, [member]);
+  expect(member.seen.rejected).toHaveLength(4);
+  if (partitions === 1) return;
+  // A record that was produced after that wait began has its own.
+  lake.produce([insertionOf(0)], 0);
+  await member.read(0);
+  expect(member.seen.rejected).toHaveLength(4);
+});
+
 test("without an LSN, a new key does not wait for a later deletion if its own has found no row", async () => {
   const lake = lakeWith({ ...UPSERT, ...TOLERANT });
   lake.produce([put(2, "two")], 0);
@@ -516,7 +535,7 @@ test("two new keys whose deletions are in no partition do not wait for each othe
   await drain(lake, [member], () => skipMs(HELD_MS_MIN + 1));
   const rejected = {
     offset: 1,
-    message: expect.stringContaining("no other partition has the deletion of the old key"),
+    message: expect.stringContaining("the deletion of the old key was not found"),
   };
   expect([member.seen.rejected, await pairsIn(lake)]).toEqual([
     [rejected, rejected],
