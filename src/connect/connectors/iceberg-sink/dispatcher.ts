@@ -364,10 +364,9 @@ export class Dispatcher {
     const offsetOf = (name: string): number =>
       name === assigned.name ? Infinity : Math.max(writer.claims.get(name)?.next ?? 0, progress[name]?.offset ?? 0);
     // In a topic with one partition, the deletion would have come first.
-    const mayBeLate = expectsDeletion && wait.ends[assigned.topic]?.length !== 1;
+    const mayBeLate = expectsDeletion && wait.ends[assigned.topic]?.length !== 1 && !wait.hasWaitedBehindAnother;
     if (!mayBeLate && isReadUpTo(wait.ends, offsetOf)) return false;
-    const intervalMs = this.#config["iceberg.control.commit.interval-ms"];
-    if ((mayBeLate && wait.hasWaitedBehindAnother) || wait.checkOverdue(assigned.held.length, intervalMs)) {
+    if (wait.checkOverdue(assigned.held.length, this.#config["iceberg.control.commit.interval-ms"])) {
       if (await wait.mayDeletionCome(this.#context, offsetOf, isDeletion)) throw new OverdueOldRow();
       throw new DataError(
         "The record changes a key and lacks an unchanged value, and the deletion of the old key was not " +

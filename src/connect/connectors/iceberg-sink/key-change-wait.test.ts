@@ -1,5 +1,8 @@
 import { expect, test } from "bun:test";
-import { KeyChangeWait, SEARCHED_OFFSETS_MAX } from "./key-change-wait.ts";
+import { HELD_MS_MIN, HELD_RECORDS_MAX, KeyChangeWait, SEARCHED_OFFSETS_MAX } from "./key-change-wait.ts";
+import { skippableClock } from "./testing/clock.ts";
+
+const skipMs = skippableClock();
 
 /** The insertion is in partition 0. `search` takes the offset up to which the table has the other partitions. */
 function waitWith(ranges, deletion = null) {
@@ -47,4 +50,14 @@ test("the search ends although the partition grows faster", async () => {
 
 test("the deletion may come from a partition whose leader does not respond", async () => {
   expect(await waitWith([null]).search()).toBe(true);
+});
+
+test("only a wait whose time has run out counts for the records that were behind it", () => {
+  const at = (offset: number) => ({ topic: "t", partition: 0, offset });
+  const first = new KeyChangeWait(at(0), { t: [5, 0] });
+  const hasWaited = (offset: number) => new KeyChangeWait(at(offset), { t: [9, 0] }, first).hasWaitedBehindAnother;
+  expect([first.checkOverdue(HELD_RECORDS_MAX + 1, 0), hasWaited(4)]).toEqual([true, false]);
+  skipMs(HELD_MS_MIN + 1);
+  first.checkOverdue(0, 0);
+  expect([first.hasWaitedBehindAnother, hasWaited(4), hasWaited(5)]).toEqual([false, true, false]);
 });

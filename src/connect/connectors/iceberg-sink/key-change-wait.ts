@@ -23,31 +23,30 @@ export class KeyChangeWait {
   readonly origin: RecordPosition;
   /** Where the topic's partitions ended when the wait began. */
   readonly ends: EndOffsets;
+  /** Its deletion has then had the whole time to reach the topic. */
+  readonly hasWaitedBehindAnother: boolean;
   readonly #sinceMs = performance.now();
   #isOverdue = false;
   /** By partition: a range of offsets that does not have the deletion. `to` is exclusive. */
   readonly #searched = new Map<number, { readonly from: number; to: number }>();
   /** By partition: where it ended when the search began. A search could never catch up with a busy partition. */
   readonly #searchEnds = new Map<number, number>();
-  /** The insertions below this offset were in the partition during the whole of a wait that has found no deletion. */
-  #overdueBelow: number;
+  /** The insertions below this offset were in the partition during a wait whose time has run out. */
+  #waitedBelow: number;
 
   /** `previous` is the partition's last wait. */
   constructor(origin: RecordPosition, ends: EndOffsets, previous?: KeyChangeWait | null) {
     this.origin = origin;
     this.ends = ends;
-    this.#overdueBelow = previous ? previous.#overdueBelow : 0;
-  }
-
-  /** A source that skips deletions would otherwise make each of its key changes wait for the whole time. */
-  get hasWaitedBehindAnother(): boolean {
-    return this.origin.offset < this.#overdueBelow;
+    this.#waitedBelow = previous ? previous.#waitedBelow : 0;
+    this.hasWaitedBehindAnother = origin.offset < this.#waitedBelow;
   }
 
   /** Once it is true it stays so, although a paused partition holds no records. */
   checkOverdue(heldCount: number, commitIntervalMs: number): boolean {
-    const waitedMs = performance.now() - this.#sinceMs;
-    this.#isOverdue ||= heldCount > HELD_RECORDS_MAX || waitedMs > HELD_MS_MIN + 2 * commitIntervalMs;
+    const isTimeUp = performance.now() - this.#sinceMs > HELD_MS_MIN + 2 * commitIntervalMs;
+    if (isTimeUp) this.#waitedBelow = this.ends[this.origin.topic]?.[this.origin.partition] ?? 0;
+    this.#isOverdue ||= heldCount > HELD_RECORDS_MAX || isTimeUp;
     return this.#isOverdue;
   }
 
@@ -84,7 +83,6 @@ export class KeyChangeWait {
         budget -= length;
       }
     }
-    if (this.#isOverdue) this.#overdueBelow = this.ends[topic]?.[this.origin.partition] ?? 0;
     return false;
   }
 }

@@ -505,7 +505,7 @@ test.each([1, 2])("key changes without deletions share one wait, or none (%d par
   for (const id of [0, 1, 2, 3]) lake.produce([put(id, "large")], id % partitions);
   const member = await Member.join(lake, all);
   await drain(lake, [member]);
-  for (const id of [0, 1, 2, 3]) lake.produce([insertionOf(id)], id % partitions);
+  for (const id of [0, 1, 2, 3]) lake.produce([insertionOf(id)], 0);
   for (const partition of all) await member.read(partition);
   if (partitions > 1) skipMs(HELD_MS_MIN + 1);
   await drain(lake, [member]);
