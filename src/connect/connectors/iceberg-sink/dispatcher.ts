@@ -366,7 +366,10 @@ export class Dispatcher {
     // In a topic with one partition, the deletion would have come first.
     const mayBeLate = expectsDeletion && wait.ends[assigned.topic]?.length !== 1 && !wait.hasWaitedBehindAnother;
     if (!mayBeLate && isReadUpTo(wait.ends, offsetOf)) return false;
-    if (wait.checkOverdue(assigned.held.length, this.#config["iceberg.control.commit.interval-ms"])) {
+    // While held records are released, the list still has those before this one.
+    const { held } = assigned;
+    const heldCount = Math.min(held.length, (held.at(-1)?.origin.offset ?? 0) - origin.offset + 1);
+    if (wait.checkOverdue(heldCount, this.#config["iceberg.control.commit.interval-ms"])) {
       if (await wait.mayDeletionCome(this.#context, offsetOf, isDeletion)) throw new OverdueOldRow();
       throw new DataError(
         "The record changes a key and lacks an unchanged value, and the deletion of the old key was not " +

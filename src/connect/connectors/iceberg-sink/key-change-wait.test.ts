@@ -52,12 +52,23 @@ test("the deletion may come from a partition whose leader does not respond", asy
   expect(await waitWith([null]).search()).toBe(true);
 });
 
-test("only a wait whose time has run out counts for the records that were behind it", () => {
+test("only a wait whose time has run out counts for the records that were behind it", async () => {
   const at = (offset: number) => ({ topic: "t", partition: 0, offset });
   const first = new KeyChangeWait(at(0), { t: [5, 0] });
   const hasWaited = (offset: number) => new KeyChangeWait(at(offset), { t: [9, 0] }, first).hasWaitedBehindAnother;
-  expect([first.checkOverdue(HELD_RECORDS_MAX + 1, 0), hasWaited(4)]).toEqual([true, false]);
+  const searchInVain = () =>
+    first.mayDeletionCome(
+      { offsetRanges: async () => [] },
+      () => 0,
+      () => false,
+    );
+  expect([first.checkOverdue(HELD_RECORDS_MAX + 1, 0), await searchInVain(), hasWaited(4)]).toEqual([
+    true,
+    false,
+    false,
+  ]);
   skipMs(HELD_MS_MIN + 1);
   first.checkOverdue(0, 0);
+  await searchInVain();
   expect([first.hasWaitedBehindAnother, hasWaited(4), hasWaited(5)]).toEqual([false, true, false]);
 });

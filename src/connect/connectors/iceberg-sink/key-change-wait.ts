@@ -26,12 +26,13 @@ export class KeyChangeWait {
   /** Its deletion has then had the whole time to reach the topic. */
   readonly hasWaitedBehindAnother: boolean;
   readonly #sinceMs = performance.now();
+  #isTimeUp = false;
   #isOverdue = false;
   /** By partition: a range of offsets that does not have the deletion. `to` is exclusive. */
   readonly #searched = new Map<number, { readonly from: number; to: number }>();
   /** By partition: where it ended when the search began. A search could never catch up with a busy partition. */
   readonly #searchEnds = new Map<number, number>();
-  /** The insertions below this offset were in the partition during a wait whose time has run out. */
+  /** The insertions below this offset were in the partition during a wait whose time has run out in vain. */
   #waitedBelow: number;
 
   /** `previous` is the partition's last wait. */
@@ -44,9 +45,8 @@ export class KeyChangeWait {
 
   /** Once it is true it stays so, although a paused partition holds no records. */
   checkOverdue(heldCount: number, commitIntervalMs: number): boolean {
-    const isTimeUp = performance.now() - this.#sinceMs > HELD_MS_MIN + 2 * commitIntervalMs;
-    if (isTimeUp) this.#waitedBelow = this.ends[this.origin.topic]?.[this.origin.partition] ?? 0;
-    this.#isOverdue ||= heldCount > HELD_RECORDS_MAX || isTimeUp;
+    this.#isTimeUp = performance.now() - this.#sinceMs > HELD_MS_MIN + 2 * commitIntervalMs;
+    this.#isOverdue ||= heldCount > HELD_RECORDS_MAX || this.#isTimeUp;
     return this.#isOverdue;
   }
 
@@ -83,6 +83,7 @@ export class KeyChangeWait {
         budget -= length;
       }
     }
+    if (this.#isTimeUp) this.#waitedBelow = this.ends[topic]?.[this.origin.partition] ?? 0;
     return false;
   }
 }

@@ -517,6 +517,32 @@ test.each([1, 2])("key changes without deletions share one wait, or none (%d par
   expect(member.seen.rejected).toHaveLength(4);
 });
 
+test.each(["time", "records"])(
+  "a key change has its own wait behind one that ended well (limit of %s)",
+  async (limit) => {
+    const lake = lakeWith({ ...UPSERT, ...TOLERANT });
+    lake.produce([put(0, "zero"), put(2, "two")], 0);
+    lake.produce([], 1);
+    const members = [await Member.join(lake, [0]), await Member.join(lake, [1])];
+    await drain(lake, members);
+    const [first, second] = [withLsn(keyChange(0, 1)), withLsn(keyChange(2, 3))];
+    const between = Array(limit === "records" ? HELD_RECORDS_MAX : 1).fill(put(5, "between"));
+    lake.produce([first[0]], 0);
+    lake.produce([first[1], ...between, second[1]], 1);
+    await members[1].read(1, 1);
+    if (limit === "time") {
+      skipMs(HELD_MS_MIN + 1);
+      await members[1].read(1);
+    }
+    await members[0].read(0);
+    await members[0].flush();
+    for (let round = 0; round < 3; round++) await members[1].read(1);
+    lake.produce([second[0]], 0);
+    await drain(lake, members);
+    expect([await pairsIn(lake), members[1].seen.rejected]).toEqual([["1=zero", "3=two", "5=between"], []]);
+  },
+);
+
 test("without an LSN, a new key does not wait for a later deletion if its own has found no row", async () => {
   const lake = lakeWith({ ...UPSERT, ...TOLERANT });
   lake.produce([put(2, "two")], 0);
