@@ -48,6 +48,9 @@ export function groupSettings(config: LiveConfig, image?: () => MetadataImage): 
     get offsetsRetentionMs() {
       return config.get("offsets.retention.minutes") * 60_000;
     },
+    get keepsUnreadOffsets() {
+      return !config.texts.has("offsets.retention.minutes");
+    },
     get offsetsCheckIntervalMs() {
       return config.get("offsets.retention.check.interval.ms");
     },

@@ -4,6 +4,7 @@ import type { Draft } from "../coordinator/draft.ts";
 import type { GroupActivity } from "./activity.ts";
 import type { GroupEvent } from "./event.ts";
 import type { AbandonedTopics } from "./offsets/expiry.ts";
+import type { OffsetLookup } from "./offsets/overdue.ts";
 import type { GroupSettings } from "./settings.ts";
 import type { GroupTopics } from "./topics.ts";
 
@@ -14,6 +15,7 @@ export interface OperationContext {
   readonly settings: GroupSettings;
   readonly log: Logger;
   readonly topics: GroupTopics;
+  readonly lookUpOffsets: OffsetLookup;
   readonly draft: Draft<GroupEvent>;
   readonly activity: GroupActivity;
   /** Streams groups that are in their initial rebalance delay. */

@@ -6,6 +6,7 @@ import { groupTombstones as consumerTombstones } from "./consumer/records.ts";
 import type { OperationContext } from "./context.ts";
 import { expireOffsetsKey } from "./event.ts";
 import { expireOffsets } from "./offsets/expiry.ts";
+import { OVERDUE_GROUPS_MAX, OVERDUE_OFFSETS_MAX, OverdueGroups } from "./offsets/overdue.ts";
 import { deleteAllOffsets } from "./offsets/remove.ts";
 import { groupTombstone } from "./records.ts";
 import { groupTombstones as shareTombstones } from "./share/records.ts";
@@ -16,6 +17,7 @@ import { cancelDelay } from "./streams/timers.ts";
 /** Groups checked for expired offsets before yielding to the event loop. */
 const groupsPerSlice = 20;
 const tombstonesPerSlice = 128;
+const lookupPollMs = 50;
 
 export function deleteGroup(context: OperationContext, state: GroupState, groupId: string): DeletableGroupResult {
   const error = deletionError(state, groupId);
@@ -47,34 +49,50 @@ function tombstonesOf(state: GroupState, groupId: string): ShardRecord[] {
   return state.streamsGroups.has(groupId) ? streamsTombstones(groupId) : [groupTombstone(groupId)];
 }
 
-/** Checks one slice of the groups and schedules the next. A null `groupIds` starts a new pass. */
-export function expireGroups(
-  context: OperationContext,
-  state: GroupState,
-  groupIds: Iterator<string> | null,
-  removedBefore = 0,
-): void {
-  const remaining = groupIds ?? idsOf(state);
-  let next = remaining.next();
-  for (let checked = 1; next.done !== true; checked++) {
-    const isShared = state.shareGroups.has(next.value); // its type changed since the pass started
-    const hasNoOffsets = !isShared && expireOffsets(context, state, next.value);
-    if (hasNoOffsets && deletionError(state, next.value) === null) deleteEmptyGroup(context, state, next.value);
-    if (checked === groupsPerSlice || context.draft.recordsCount >= tombstonesPerSlice) break;
-    next = remaining.next();
-  }
-  const removed = removedBefore + context.draft.recordsCount;
-  context.draft.splittable();
-  if (next.done !== true) {
-    context.draft.setTimer(expireOffsetsKey, 0, { type: "expireOffsets", groupIds: remaining, removed });
+/** One check of all groups for expired offsets. */
+export interface ExpiryPass {
+  /** The groups left to check. */
+  readonly groupIds: Iterator<string>;
+  readonly overdue: OverdueGroups;
+  readonly removed: number;
+}
+
+/** Checks one slice of the groups and schedules the next. A null `begun` starts a new pass. */
+export function expireGroups(context: OperationContext, state: GroupState, begun: ExpiryPass | null): void {
+  const pass = begun ?? { groupIds: idsOf(state), overdue: new OverdueGroups(), removed: 0 };
+  const { groupIds, overdue } = pass;
+  const resume = (afterMs: number, changes: Partial<ExpiryPass>): void =>
+    context.draft.setTimer(expireOffsetsKey, afterMs, { type: "expireOffsets", pass: { ...pass, ...changes } });
+  if (overdue.isLookingUp) {
+    resume(lookupPollMs, {});
     return;
   }
-  if (removed > 0) context.log.info(`Removed ${removed} expired offsets and groups`);
-  scheduleExpiry(context);
+  let next = groupIds.next();
+  for (let checked = 1; next.done !== true; checked++) {
+    const isShared = state.shareGroups.has(next.value); // its type changed since the pass started
+    const hasNoOffsets = !isShared && expireOffsets(context, state, next.value, overdue);
+    if (hasNoOffsets && deletionError(state, next.value) === null) deleteEmptyGroup(context, state, next.value);
+    if (checked === groupsPerSlice || context.draft.recordsCount >= tombstonesPerSlice) break;
+    next = groupIds.next();
+  }
+  const removed = pass.removed + context.draft.recordsCount;
+  context.draft.splittable();
+  if (next.done !== true) resume(0, { removed });
+  else if (overdue.needsLookup) resume(lookupPollMs, { removed, groupIds: overdue.lookUp(context.lookUpOffsets) });
+  else {
+    if (removed > 0) context.log.info(`Removed ${removed} expired offsets and groups`);
+    if (overdue.evicted > 0) {
+      context.log.warn(
+        `Expired the offsets of ${overdue.evicted} unused groups that have unread records: a partition of the ` +
+          `offsets topic keeps only the ${OVERDUE_GROUPS_MAX} most recent such groups, or ${OVERDUE_OFFSETS_MAX} offsets`,
+      );
+    }
+    scheduleExpiry(context);
+  }
 }
 
 export function scheduleExpiry(context: OperationContext): void {
-  const event = { type: "expireOffsets", groupIds: null } as const;
+  const event = { type: "expireOffsets", pass: null } as const;
   context.draft.setTimer(expireOffsetsKey, context.settings.offsetsCheckIntervalMs, event);
 }
 

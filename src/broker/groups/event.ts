@@ -1,6 +1,7 @@
 /** Events delivered to a group shard: expired timers, and the results of appends. */
 import type { Ticket } from "../coordinator/outcome.ts";
 import type { GroupProtocol } from "./classic/member.ts";
+import type { ExpiryPass } from "./delete.ts";
 
 export type GroupEvent =
   | TimerEvent
@@ -20,8 +21,8 @@ export type TimerEvent =
   /** The initial rebalance delay of a streams group elapsed. */
   | { readonly type: "streamsDelay"; readonly groupId: string }
   | { readonly type: "deleteOffsets" }
-  /** `groupIds` are the groups left to check; null starts a new pass. */
-  | { readonly type: "expireOffsets"; readonly groupIds: Iterator<string> | null; readonly removed?: number };
+  /** Null starts a new pass. */
+  | { readonly type: "expireOffsets"; readonly pass: ExpiryPass | null };
 
 export type ClassicTimerEvent =
   | { readonly type: "session"; readonly groupId: string; readonly memberId: string }

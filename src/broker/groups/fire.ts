@@ -26,7 +26,7 @@ export function fireTimer(
 ): void {
   switch (event.type) {
     case "expireOffsets":
-      expireGroups(context, state, event.groupIds, event.removed);
+      expireGroups(context, state, event.pass);
       break;
     case "consumerPatterns": {
       const group = state.consumerGroups.get(event.groupId);

@@ -3,6 +3,7 @@
  * Kafka's GroupCoordinatorService.
  */
 
+import { expiryTimeMs } from "../../../base/expiry-time.ts";
 import type { Clock, Logger, Random } from "../../../base/ports.ts";
 import { eachFew, inSlices, Slices, type Steps } from "../../../base/slices.ts";
 import { randomUuid } from "../../../base/uuid.ts";
@@ -98,7 +99,7 @@ export class GroupCoordinatorService implements GroupCoordinator {
         loadBytesMax: () => Math.min(settings.loadBytes, loadSliceBytes),
         codec: () => codecOf(settings.topicCodecId) ?? "none",
       },
-      () => new GroupShard(settings, this.topics, logger, this.activity),
+      () => new GroupShard(settings, this.topics, logger, this.activity, ports.share.endOffsets),
     );
     this.shards = new GroupShards(this.runtime, () => this.partitions || settings.topicPartitions, logger);
     this.share = new ShareGroupCoordinator(this.shards, this.topics, ports.share, logger);
@@ -403,7 +404,10 @@ export class GroupCoordinatorService implements GroupCoordinator {
   }
 
   readingGroups(partition: number, topics: readonly string[]): Steps<ReadingGroup[]> {
-    return this.runtime.read(partition, (shard, state) => readingGroups(state, topics, shard.deletedTopics.hides));
+    const expiryMs = expiryTimeMs(this.ports.clock);
+    return this.runtime.read(partition, (shard, state) =>
+      readingGroups(state, topics, (group) => shard.readerTest(state, group, expiryMs)),
+    );
   }
 
   activeGroups(partition: number): Steps<ActiveGroup[]> {

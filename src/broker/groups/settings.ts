@@ -14,6 +14,8 @@ export interface GroupSettings {
   readonly writesFlexibleOffsets?: boolean;
   /** offsets.retention.minutes, in ms */
   readonly offsetsRetentionMs: number;
+  /** True unless offsets.retention.minutes is set: offsets with unread records outlast the retention. */
+  readonly keepsUnreadOffsets: boolean;
   /** offsets.retention.check.interval.ms */
   readonly offsetsCheckIntervalMs: number;
   /** offsets.commit.timeout.ms */

@@ -36,7 +36,8 @@ import { deleteEmptyGroup, deleteGroup, scheduleExpiry } from "./delete.ts";
 import type { GroupEvent, TimerEvent } from "./event.ts";
 import { fireTimer } from "./fire.ts";
 import { DeletedTopics } from "./offsets/deleted-topics.ts";
-import { type AbandonedTopics, forgetSubscribed } from "./offsets/expiry.ts";
+import { type AbandonedTopics, forgetSubscribed, overdueTest } from "./offsets/expiry.ts";
+import type { OffsetLookup } from "./offsets/overdue.ts";
 import { endTransaction } from "./offsets/pending.ts";
 import { newGroupRecord, readRecord } from "./records.ts";
 import type { GroupSettings } from "./settings.ts";
@@ -55,6 +56,7 @@ export class GroupShard implements Shard<GroupState, GroupEvent> {
   private nextOffset = 0;
   private readonly settings: GroupSettings;
   private readonly topics: GroupTopics;
+  private readonly lookUpOffsets: OffsetLookup;
   private readonly log: Logger;
   private readonly activity: GroupActivity;
   /** The number of skipped records from a newer Kafka, by key type. */
@@ -66,7 +68,14 @@ export class GroupShard implements Shard<GroupState, GroupEvent> {
   private readonly delayedGroups = new Set<string>();
   private readonly abandonedTopics: AbandonedTopics = new Map();
 
-  constructor(settings: GroupSettings, topics: GroupTopics, log: Logger, activity: GroupActivity) {
+  constructor(
+    settings: GroupSettings,
+    topics: GroupTopics,
+    log: Logger,
+    activity: GroupActivity,
+    lookUpOffsets: OffsetLookup,
+  ) {
+    this.lookUpOffsets = lookUpOffsets;
     this.settings = settings;
     this.topics = topics;
     this.log = log;
@@ -181,6 +190,13 @@ export class GroupShard implements Shard<GroupState, GroupEvent> {
     return context.draft.outcome(undefined);
   }
 
+  /** Returns a test of whether an offset of the group counts as a reader's: it is neither deleted nor overdue. */
+  readerTest(state: GroupState, groupId: string, expiryMs: number): ReturnType<typeof overdueTest> {
+    const { abandonedTopics, settings, deletedTopics } = this;
+    const isOverdue = overdueTest({ abandonedTopics, settings }, state, groupId, expiryMs);
+    return (topic, committed) => !deletedTopics.hides(topic, committed) && !isOverdue(topic, committed);
+  }
+
   // Runtime callbacks
 
   apply(from: AppliedRecord): void {
@@ -256,9 +272,9 @@ export class GroupShard implements Shard<GroupState, GroupEvent> {
 
   private context(nowMs: number, expiryMs = 0): OperationContext {
     this.nowMs = nowMs;
-    const { settings, log, topics, activity, delayedGroups, abandonedTopics } = this;
+    const { settings, log, topics, activity, delayedGroups, abandonedTopics, lookUpOffsets } = this;
     const draft = new Draft<GroupEvent>();
-    return { nowMs, expiryMs, settings, log, topics, activity, delayedGroups, abandonedTopics, draft };
+    return { nowMs, expiryMs, settings, log, topics, activity, delayedGroups, abandonedTopics, lookUpOffsets, draft };
   }
 
   private requireGroup(groupId: string, error: ErrorName): ClassicGroup {

@@ -28,7 +28,7 @@ interface GroupSubscription {
 export function* readingGroups(
   state: GroupState,
   topics: readonly string[],
-  hides: (topic: string, committed: CommittedOffset) => boolean,
+  readerTest: (group: string) => (topic: string, committed: CommittedOffset) => boolean,
 ): Steps<ReadingGroup[]> {
   const found: ReadingGroup[] = [];
   const statesById = new NameMap<string>();
@@ -36,10 +36,11 @@ export function* readingGroups(
   yield* eachFew(listedGroups([state]), ({ groupId, groupState }) => statesById.set(groupId, groupState));
   for (const [group, groupState] of statesById) {
     const { has } = subscriptionOf(state, group);
+    const counts = readerTest(group);
     const facts = { group, isShare: state.shareGroups.has(group), hasMembers: groupState !== "Empty" };
     yield* eachFew(topics, (topic) => {
       const offsets = [...(state.offsets.get(group)?.get(topic) ?? [])]
-        .filter(([, committed]) => committed.offset >= 0 && !hides(topic, committed))
+        .filter(([, committed]) => committed.offset >= 0 && counts(topic, committed))
         .map(([partition, { offset }]) => [partition, offset] as const);
       if (offsets.length > 0 || has(topic)) found.push({ ...facts, topic, offsets });
     });

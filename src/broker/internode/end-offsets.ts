@@ -1,4 +1,4 @@
-/** Looks up the end offsets of partitions at their leaders, for share groups. */
+/** Looks up the end offsets of partitions at their leaders, for share groups and the expiry of offsets. */
 
 import { NameMap } from "../../../base/name-map.ts";
 import type { Ports } from "../../../base/ports.ts";
@@ -29,6 +29,7 @@ export function shareGroupPorts({ ports, config, publisher, persister }: ShareGr
 }
 
 const LATEST = -1;
+const EARLIEST = -2;
 /** The replica id of a request that is not from a follower. */
 const CONSUMER = -1;
 const READ_UNCOMMITTED = 0;
@@ -46,11 +47,11 @@ class EndOffsets {
     this.channels = new BrokerChannels({ ports, listener, purpose: "end offsets", profile, image });
   }
 
-  readonly lookUp: ShareGroupPorts["endOffsets"] = async (partitions) => {
+  readonly lookUp: ShareGroupPorts["endOffsets"] = async (partitions, which = "end") => {
     const byLeader = Map.groupBy(partitions, (partition) => this.leaderOf(partition));
     const ends = new Map<TopicPartition, EndOffset>();
     const lookups = [...byLeader].map(async ([leader, group]) => {
-      const results = leader === null ? null : await this.listOffsetsAt(leader, group);
+      const results = leader === null ? null : await this.listOffsetsAt(leader, requestFor(group, which));
       for (const each of group) {
         const missing = results === null ? "LEADER_NOT_AVAILABLE" : "UNKNOWN_TOPIC_OR_PARTITION";
         ends.set(each, results?.(each) ?? { error: missing, offset: LATEST });
@@ -75,17 +76,21 @@ class EndOffsets {
 
   private async listOffsetsAt(
     leader: number,
-    partitions: readonly TopicPartition[],
+    request: ListOffsetsRequest,
   ): Promise<(partition: TopicPartition) => EndOffset | undefined> {
-    const request = requestFor(partitions);
     for (let attempt = 1; ; attempt++) {
       try {
         const channel = this.channels.to(leader);
         if (channel === null) return () => ({ error: "LEADER_NOT_AVAILABLE", offset: LATEST });
         const { topics } = await channel.send(ListOffsets, request);
-        const found = new NameMap(topics.map(({ name, partitions: results }) => [name, results]));
+        const found = new NameMap(
+          topics.map(({ name, partitions: results }) => [
+            name,
+            new Map(results.map((each) => [each.partitionIndex, each])),
+          ]),
+        );
         return ({ topic, partition }) => {
-          const result = found.get(topic)?.find(({ partitionIndex }) => partitionIndex === partition);
+          const result = found.get(topic)?.get(partition);
           return result && { error: errorName(result.errorCode), offset: result.offset };
         };
       } catch (cause) {
@@ -103,7 +108,7 @@ function errorAfter(failure: ChannelFailure): ErrorName {
   return failure === "unsupportedVersion" ? "UNKNOWN_SERVER_ERROR" : "NETWORK_EXCEPTION";
 }
 
-function requestFor(partitions: readonly TopicPartition[]): ListOffsetsRequest {
+function requestFor(partitions: readonly TopicPartition[], which: "start" | "end"): ListOffsetsRequest {
   const topics = new NameMap<TopicPartition[]>();
   for (const each of partitions) topics.getOrInsertComputed(each.topic, () => []).push(each);
   return {
@@ -112,7 +117,7 @@ function requestFor(partitions: readonly TopicPartition[]): ListOffsetsRequest {
     topics: Array.from(topics, ([name, group]) => ({
       name,
       partitions: group.map(({ partition }) => {
-        return { partitionIndex: partition, currentLeaderEpoch: -1, timestamp: LATEST };
+        return { partitionIndex: partition, currentLeaderEpoch: -1, timestamp: which === "end" ? LATEST : EARLIEST };
       }),
     })),
     timeoutMs: 0,

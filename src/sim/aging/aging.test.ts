@@ -16,6 +16,11 @@ test.each<[string, Shape, Step[]]>([
   ["their coordinator loads while they are stopped", one, [week, ...bounces(true)]],
   ["the other members of their groups read another topic", { ...one, hasNeighbours: true }, [week, ...bounces(true)]],
   [
+    "applications with unread records stop for eight days",
+    { ...one, size: 3, hasUnread: true },
+    [...PROTOCOLS.map((protocol): Step => ({ kind: "toggle", protocol })), week],
+  ],
+  [
     "an expired producer has an open transaction",
     one,
     [transaction("commit"), { kind: "idle", days: 2 }, transaction("open")],

@@ -9,6 +9,8 @@ export type Protocol = (typeof PROTOCOLS)[number];
 export interface Shape extends Setup {
   /** The classic group and the consumer group each have a second member, which reads another topic and never stops. */
   readonly hasNeighbours: boolean;
+  /** Each group also has an offset in a topic whose records it has not read. */
+  readonly hasUnread?: boolean;
 }
 
 export type Step =

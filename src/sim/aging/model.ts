@@ -3,6 +3,7 @@
  * pass at once, on all clocks together.
  *
  * A1: an offset stays for seven days after its commit, and after the last member that reads its topic has left.
+ *     It stays beyond that while a topic of its group has unread records.
  * A2: what has been unused for longer is removed: offsets, transactional ids, producer ids, tokens and records.
  * A3: a topic without retention has exactly the committed records, also of producers that have expired and returned.
  * A4: a share group gets each job once.
@@ -234,9 +235,10 @@ class Run {
   async #checkOffsets(): Promise<void> {
     for (const protocol of PROTOCOLS) {
       const application = this.#applications[protocol];
-      const found = (await committedOffsets(this.#admin, protocol))[0]?.offset ?? null;
+      const offsets = await committedOffsets(this.#admin, protocol);
+      const found = offsets.find(({ topic }) => topic === EVENTS)?.offset ?? null;
       const unusedDays = this.#day - application.usedDay;
-      if (unusedDays < RETENTION_DAYS) {
+      if (unusedDays < RETENTION_DAYS || this.#shape.hasUnread === true) {
         if (found === application.offset) continue;
         this.#world.fail("A1 an offset stays", `${protocol} has ${found}, not ${application.offset}`);
       }
@@ -253,6 +255,7 @@ class Run {
     application.offset = ++this.#serial;
     application.usedDay = this.#day;
     await writer.sendOffset(protocol, { topic: EVENTS, partition: 0 }, application.offset);
+    if (this.#shape.hasUnread === true) await writer.sendOffset(protocol, { topic: KEPT, partition: 0 }, 0);
     await writer.end(true);
     await this.#world.sleep(500); // the marker follows the response
   }

@@ -45,7 +45,7 @@ export const groupRows = [
     doc: "How often expired offsets are removed, in milliseconds." },
   { name: "offsets.retention.minutes", type: "int", default: 10_080, min: 1, importance: "high", dynamic: "read-only",
     status: "works",
-    doc: "How long an offset is kept after its commit, and after the last member that reads its topic has left, in minutes." },
+    doc: "How long an offset is kept after its commit, and after the last member that reads its topic has left, in minutes. Unless this is set, the offsets of a group with unread records stay longer." },
   { name: "offsets.topic.compression.codec", type: "int", default: 0, importance: "high", dynamic: "read-only",
     status: "works",
     doc: "The compression codec of the offsets topic: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd." },

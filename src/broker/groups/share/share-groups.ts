@@ -39,8 +39,11 @@ export interface EndOffset {
 
 export interface ShareGroupPorts {
   readonly persister: SharePersister;
-  /** Fetches each partition's end offset from its leader. Never rejects. */
-  readonly endOffsets: (partitions: readonly TopicPartition[]) => Promise<readonly EndOffset[]>;
+  /** Fetches each partition's end offset, or its start offset, from its leader. Never rejects. */
+  readonly endOffsets: (
+    partitions: readonly TopicPartition[],
+    which?: "start" | "end",
+  ) => Promise<readonly EndOffset[]>;
   /** Called when the group coordinator closes. */
   close(): void;
 }

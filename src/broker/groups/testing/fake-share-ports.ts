@@ -13,7 +13,9 @@ export class FakeSharePorts implements ShareGroupPorts {
   readonly offsets = new Map<string, number>();
   /** The error code returned for every partition. */
   errorCode = 0;
+  startOffset = 0;
   endOffset = 100;
+  lookupError: EndOffset["error"] = "NONE";
   /** The partition count of each initialize request. */
   readonly initializations: number[] = [];
   /** The partitions whose summary was requested. */
@@ -45,8 +47,8 @@ export class FakeSharePorts implements ShareGroupPorts {
     write: () => Promise.reject(new Error("groups do not write records")),
   };
 
-  readonly endOffsets = async (partitions: readonly TopicPartition[]): Promise<EndOffset[]> =>
-    partitions.map(() => ({ error: "NONE", offset: this.endOffset }));
+  readonly endOffsets = async (partitions: readonly TopicPartition[], which = "end"): Promise<EndOffset[]> =>
+    partitions.map(() => ({ error: this.lookupError, offset: which === "end" ? this.endOffset : this.startOffset }));
 
   close(): void {}
 

@@ -35,6 +35,7 @@ export const settings = (): Mutable<GroupSettings> => ({
   initialRebalanceDelayMs: 3000,
   metadataLengthMax: 4096,
   offsetsRetentionMs: 7 * 24 * 3600 * 1000,
+  keepsUnreadOffsets: false,
   offsetsCheckIntervalMs: 600_000,
   commitTimeoutMs: 5000,
   loadBytes: 5_242_880,
