@@ -28,7 +28,7 @@ export class OverdueGroups {
   evicted = 0;
   private readonly groups: { groupId: string; dueMs: number }[] = [];
   private readonly partitions = new NameMap<TopicPartition>();
-  /** By partition name: the end offset, or 0 if the log is empty. A partition whose leader did not respond is absent. */
+  /** By partition name: the end offset, or 0 if the log is empty. Absent if the leader did not respond. */
   private readonly ends = new NameMap<number>();
   private phase: "collecting" | "lookingUp" | "deciding" = "collecting";
   private keptGroups = 0;
