@@ -52,7 +52,8 @@ const terminal: Terminal = {
       if (process.env.ODRADEK_HANGUP !== "ignore") stop("SIGHUP");
     });
   },
-  notifyReady: () => {
+  notifyReady: (node = {}) => {
+    process.send?.(node);
     const socket = process.env.NOTIFY_SOCKET;
     if (!socket) return;
     import("./common/runtime/systemd-notify.ts")
@@ -196,7 +197,7 @@ async function startParts(args: Extract<Arguments, { command: "start" }>): Promi
     return machine.startMachine(config, args, {
       ports,
       terminal,
-      spawn: (argv, said) => spawnSelf(argv, Bun.main, said, true),
+      spawn: (argv, said, onMessage) => spawnSelf(argv, Bun.main, said, { onMessage, detached: true }),
     });
   };
   return { ports, mapped: ports.disk.mapped, program, terminal, startNode, startMachine, script };
@@ -210,7 +211,11 @@ async function superviseWith(args: Extract<Arguments, { command: "start" }>, nod
     import("./common/runtime/bun-child.ts"),
   ]);
   const ports = machinePorts((clock) => lineLogger(args.logLevel ?? "info", clock, terminal.print));
-  return supervise(nodes, args, { ports, terminal, spawn: (argv, said) => spawnSelf(argv, Bun.main, said) });
+  return supervise(nodes, args, {
+    ports,
+    terminal,
+    spawn: (argv, said, onMessage) => spawnSelf(argv, Bun.main, said, { onMessage }),
+  });
 }
 
 async function verifyWith(args: Extract<Arguments, { command: "verify" }>): Promise<number> {

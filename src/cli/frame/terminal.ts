@@ -12,6 +12,13 @@ export interface Terminal {
   onQuitSignal?(report: (usage: string) => void): void;
   /** The time since the process started. */
   sinceBeginMs(): number;
-  /** Tells a service manager that waits for it that the node serves. */
-  notifyReady?(): void;
+  /** Tells a service manager or a supervisor that waits for it that the node serves. */
+  notifyReady?(node?: ReadyNode): void;
+}
+
+/** The message of a node to its supervisor. */
+export interface ReadyNode {
+  /** That of its first broker listener. */
+  readonly address?: string | undefined;
+  readonly consoleUrl?: string | undefined;
 }

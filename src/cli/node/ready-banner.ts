@@ -4,6 +4,7 @@ import { formatAddress } from "../../client/errors.ts";
 import { type Endpoint, isLoopback } from "../../common/config/endpoints.ts";
 import { shellWord } from "../frame/program-name.ts";
 import type { Listening } from "../frame/running-node.ts";
+import type { ReadyNode } from "../frame/terminal.ts";
 
 export interface StartFacts {
   readonly version: string;
@@ -52,6 +53,10 @@ export function startBlock(facts: StartFacts): string {
   const ready = `${Math.round(facts.readyMs)} ms`;
   const head = `Odradek ${version} is ready: node ${nodeId} of cluster ${clusterId}, after ${ready}`;
   return `${[head, ...rows.map(([label, text]) => `  ${label.padEnd(width)}  ${text}`)].join("\n")}\n`;
+}
+
+export function readyNode({ listeners: { broker }, httpUrl }: StartFacts): ReadyNode {
+  return broker[0] === undefined ? {} : { address: formatAddress(broker[0]), consoleUrl: httpUrl };
 }
 
 function isPlaintext({ securityProtocol = 0 }: Listening): boolean {

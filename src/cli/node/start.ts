@@ -16,7 +16,7 @@ import { startsSeveralNodes } from "../frame/machine-nodes.ts";
 import type { RunningNode, StartNode, StartParts } from "../frame/running-node.ts";
 import type { StartArguments } from "../frame/start-arguments.ts";
 import { activityLines } from "./activity.ts";
-import { openListeners, startBlock } from "./ready-banner.ts";
+import { openListeners, readyNode, startBlock } from "./ready-banner.ts";
 import { readStartSettings, type StartSettings } from "./start-settings.ts";
 
 /** Ctrl-C arrives twice, directly and through the launcher. Only a signal after this long counts as a second one. */
@@ -79,7 +79,7 @@ export async function start(args: StartArguments, parts: StartParts): Promise<nu
     const facts = { ...factsOf(config, parts), ...node, listeners: { broker: node.listeners.broker, controller } };
     logApacheLines(config.nodeId, settings, parts);
     terminal.print(formatted("info", startBlock(facts)));
-    terminal.notifyReady?.();
+    terminal.notifyReady?.(readyNode(facts));
     const asked = await Promise.race([signal.promise, end.promise]);
     if (typeof asked === "number") return asked;
     ports.logger.info(`Shutting down on ${asked}`);

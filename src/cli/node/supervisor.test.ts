@@ -16,10 +16,10 @@ function machine() {
     timers.add(fire);
     return () => timers.delete(fire);
   };
-  const spawn = ([id], said) => {
+  const spawn = ([id], said, ready) => {
     const { promise: ended, resolve: end } = Promise.withResolvers();
     events.push(`start ${id}`);
-    children.set(id, { end, ready: () => said(`Odradek 0 is ready: node ${id} of cluster c`) });
+    children.set(id, { end, said, ready: () => ready({}) });
     return { ended, stop: () => events.push(`stop ${id}`) };
   };
   const ports = { clock: { ticksMs: () => 0, after } };
@@ -33,7 +33,15 @@ function machine() {
     elapse();
     await Bun.sleep(0);
   };
-  return { events, exit, end, elapse, ready: (id) => children.get(id).ready(), signal: () => terminal.signal() };
+  return {
+    children,
+    events,
+    exit,
+    end,
+    elapse,
+    ready: (id) => children.get(id).ready(),
+    signal: () => terminal.signal(),
+  };
 }
 
 test("the first node stops last, because the others need its controller", async () => {
@@ -67,4 +75,10 @@ test.each(["signal", "elapse"])("a further node that hangs holds the first up on
   expect(nodes.events).not.toContain("stop 1");
   nodes[event]();
   expect(nodes.events).toContain("stop 1");
+});
+
+test("a line of the log that looks like the banner makes no node ready", () => {
+  const { children, events } = machine();
+  for (const [id, { said }] of children) said(`Odradek 0 is ready: node ${id} of cluster c`);
+  expect(events).not.toContain("ready");
 });

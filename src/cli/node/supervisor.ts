@@ -5,7 +5,7 @@
 import { exponentialBackoffMs } from "../../../base/backoff.ts";
 import type { Cancel, Clock } from "../../../base/ports.ts";
 import { jsonLine, type LogLevel, ROOT_COMPONENT } from "../../common/runtime/logger.ts";
-import type { Terminal } from "../frame/terminal.ts";
+import type { ReadyNode, Terminal } from "../frame/terminal.ts";
 
 export interface Child {
   /** Resolves to its exit code, or to the signal that ended it. */
@@ -14,7 +14,11 @@ export interface Child {
 }
 
 /** Starts this program again, with other arguments. */
-export type SpawnNode = (argv: readonly string[], said: (line: string) => void) => Child;
+export type SpawnNode = (
+  argv: readonly string[],
+  said: (line: string) => void,
+  onReady: (node: ReadyNode) => void,
+) => Child;
 
 export interface SupervisorParts {
   readonly ports: { readonly clock: Clock };
@@ -22,9 +26,6 @@ export interface SupervisorParts {
   readonly spawn: SpawnNode;
 }
 
-const READY = / is ready: node \d+ /;
-const ADDRESS = /^ {2}(\S+) +(\S+:\d+)$/;
-const CONSOLE = /^ {2}console +(\S+)$/;
 const PAUSE_MIN_MS = 1_000;
 const PAUSE_MAX_MS = 30_000;
 /** A node that ran this long is restarted after the shortest pause again. */
@@ -32,13 +33,11 @@ const STEADY_MS = 60_000;
 /** A further node that hangs must leave the first one time for its shutdown, before systemd kills both. */
 const FURTHER_STOP_MS = 120_000;
 
-/** Null unless the line is a JSON log event. */
-function eventOf(line: string): { readonly message: string } | null {
-  if (!line.startsWith('{"time":')) return null;
+function isLogEvent(line: string): boolean {
   try {
-    return JSON.parse(line);
+    return line.startsWith('{"time":') && JSON.parse(line) !== null;
   } catch {
-    return null; // the node was killed in the middle of the line
+    return false; // the node was killed in the middle of the line
   }
 }
 
@@ -51,10 +50,9 @@ export class Supervisor {
   private readonly starting = new Set<number>();
   /** A machine's first node, which may be the only controller. The others stop before it, and may fail without it. */
   private readonly firstId: number | null;
-  private readonly addresses = new Map<number, string>();
+  /** The nodes that have been ready. */
+  private readonly ready = new Map<number, ReadyNode>();
   private readonly isJson: boolean;
-  private consoleUrl: string | undefined;
-  private hasPrintedConsole = false;
   private stopping = false;
   private isFirstStopping = false;
   private cancelWait: Cancel = () => {};
@@ -105,18 +103,13 @@ export class Supervisor {
   /** Keeps one node running until the cluster stops. */
   private async keep(node: number, argv: readonly string[], count: number): Promise<void> {
     let failures = 0;
-    let wasReady = false;
     while (!this.stopping) {
       const beganMs = this.clock.ticksMs();
-      const child = this.spawn(argv, (line) => {
-        for (const text of this.relay(node, line).split("\n")) {
-          if (READY.test(text)) wasReady = true;
-          if (!wasReady) continue;
-          this.started(node);
-          this.learn(node, text, count);
-          this.learnConsole(text, count);
-        }
-      });
+      const child = this.spawn(
+        argv,
+        (line) => this.relay(node, line),
+        (message) => this.becameReady(node, message, count),
+      );
       this.running.set(node, child);
       const end = await child.ended;
       this.running.delete(node);
@@ -125,7 +118,7 @@ export class Supervisor {
         if (this.running.size <= 1) this.stopFirst();
         return;
       }
-      if (!wasReady && node === (this.firstId ?? node)) {
+      if (!this.ready.has(node) && node === (this.firstId ?? node)) {
         this.exitCode = 1;
         this.stop();
         return;
@@ -140,13 +133,10 @@ export class Supervisor {
     }
   }
 
-  /** Prints a line of a node's output, and returns its message. */
-  private relay(node: number, line: string): string {
-    const event = eventOf(line);
-    if (event !== null) this.terminal.print(`{"node":${node},${line.slice(1)}\n`);
+  private relay(node: number, line: string): void {
+    if (isLogEvent(line)) this.terminal.print(`{"node":${node},${line.slice(1)}\n`);
     else if (this.isJson) this.terminal.print(`{"node":${node},${this.line("error", line).slice(1)}`);
     else this.terminal.print(`${node} | ${line}\n`);
-    return event?.message ?? line;
   }
 
   private line(level: LogLevel, message: string): string {
@@ -154,22 +144,15 @@ export class Supervisor {
     return jsonLine({ timeMs: this.clock.nowMs(), level, component: ROOT_COMPONENT, message });
   }
 
-  /** Prints the bootstrap servers once every node has reported its address. */
-  private learn(node: number, line: string, count: number): void {
-    const [, , address] = ADDRESS.exec(line) ?? [];
-    if (address === undefined || this.addresses.has(node)) return;
-    this.addresses.set(node, address);
-    if (this.addresses.size < count) return;
-    const servers = [...this.addresses].sort(([a], [b]) => a - b).map(([, each]) => each);
+  /** Prints the bootstrap servers once all nodes are ready, and one console, because any shows the whole cluster. */
+  private becameReady(node: number, message: ReadyNode, count: number): void {
+    this.started(node);
+    if (this.ready.has(node) || this.ready.set(node, message).size < count) return;
+    const nodes = [...this.ready].sort(([a], [b]) => a - b).map(([, each]) => each);
+    const servers = nodes.flatMap(({ address }) => address ?? []);
     this.terminal.print(this.line("info", `All ${count} nodes are ready: --bootstrap-server ${servers.join(",")}`));
-  }
-
-  /** Prints one node's console after the bootstrap servers: any node shows the whole cluster. */
-  private learnConsole(line: string, count: number): void {
-    this.consoleUrl ??= CONSOLE.exec(line)?.[1];
-    if (this.hasPrintedConsole || this.consoleUrl === undefined || this.addresses.size < count) return;
-    this.hasPrintedConsole = true;
-    this.terminal.print(this.line("info", `Console: ${this.consoleUrl}`));
+    const [consoleUrl] = nodes.flatMap((each) => each.consoleUrl ?? []);
+    if (consoleUrl !== undefined) this.terminal.print(this.line("info", `Console: ${consoleUrl}`));
   }
 
   private pause(forMs: number): Promise<unknown> {

@@ -20,9 +20,10 @@ test("with odradek.log.format=json every line of the cluster is an object that n
   const terminal = { version: "0", workingDirectory, print, printError: print, onStopSignal, sinceBeginMs: () => 0 };
   const message =
     "Odradek 0 is ready: node 1 of cluster c, after 1 ms\n  PLAINTEXT  localhost:9092\n  console    http://127.0.0.1:1";
-  const spawn: SpawnNode = (_argv, said) => {
+  const spawn: SpawnNode = (_argv, said, ready) => {
     said("not JSON");
     said(jsonLine({ timeMs: 0, level: "info", component: "server", message }).trimEnd());
+    ready({ address: "localhost:9092", consoleUrl: "http://127.0.0.1:1" });
     stop("SIGTERM");
     return { ended: Promise.resolve(0), stop() {} };
   };
