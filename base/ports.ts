@@ -17,6 +17,8 @@ export interface Clock {
   earliestMs?(): number;
   /** @internal Of such a clock: whether the operating system gives files a modification time that is much too old. */
   isAheadOfSystem?(): boolean;
+  /** @internal Of such a clock: how far it has jumped ahead, as far as `earliestMs` does not follow it yet. */
+  heldJumpMs?(): number;
   /** Monotonic ms, with fractions: for every timeout. */
   ticksMs(): number;
   /** Fires once, no earlier than delayMs; returns its cancel. */

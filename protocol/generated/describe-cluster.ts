@@ -2,19 +2,35 @@
 import type { Reader } from "../bytes/reader.ts";
 import type { Writer } from "../bytes/writer.ts";
 import type { Message } from "../message.ts";
+import * as own from "../own/values.ts";
 
 export interface DescribeClusterRequest {
   includeClusterAuthorizedOperations: boolean;
   endpointType: number;
   includeFencedBrokers: boolean;
+  /** Odradek's own. */
+  wantsMachines?: boolean | undefined;
 }
 
 export function readDescribeClusterRequest(from: Reader, version: number): DescribeClusterRequest {
   const includeClusterAuthorizedOperations = from.bool();
   const endpointType = version === 0 ? 1 : from.int8();
   const includeFencedBrokers = version <= 1 ? false : from.bool();
-  from.skipTags();
-  return { includeClusterAuthorizedOperations, endpointType, includeFencedBrokers };
+  let wantsMachines: DescribeClusterRequest["wantsMachines"];
+  for (let tags = from.unsignedVarint(); tags > 0; tags--) {
+    const tag = from.unsignedVarint();
+    const size = from.unsignedVarint();
+    switch (tag) {
+      case 20000: {
+        wantsMachines = own.readField(from, size, () => true);
+        break;
+      }
+      default: from.skip(size);
+    }
+  }
+  const value: DescribeClusterRequest = { includeClusterAuthorizedOperations, endpointType, includeFencedBrokers };
+  if (wantsMachines !== undefined) value.wantsMachines = wantsMachines;
+  return value;
 }
 
 export function writeDescribeClusterRequest(to: Writer, value: DescribeClusterRequest, version: number): void {
@@ -23,7 +39,11 @@ export function writeDescribeClusterRequest(to: Writer, value: DescribeClusterRe
   if (version === 0 && value.endpointType !== 1) to.unsupported("DescribeClusterRequest.endpointType", version);
   if (version === 2) to.bool(value.includeFencedBrokers);
   if (version <= 1 && value.includeFencedBrokers) to.unsupported("DescribeClusterRequest.includeFencedBrokers", version);
-  to.noTags();
+  to.unsignedVarint(value.wantsMachines === true ? 1 : 0);
+  if (value.wantsMachines === true) {
+    const mark = to.openTag(20000);
+    to.closeTag(mark);
+  }
 }
 
 export interface DescribeClusterResponse {
@@ -35,6 +55,8 @@ export interface DescribeClusterResponse {
   controllerId: number;
   brokers: DescribeClusterBroker[];
   clusterAuthorizedOperations: number;
+  /** Odradek's own. */
+  machines?: ReadonlyArray<number> | undefined;
 }
 
 export interface DescribeClusterBroker {
@@ -55,8 +77,21 @@ export function readDescribeClusterResponse(from: Reader, version: number): Desc
   const brokers: DescribeClusterBroker[] = [];
   for (let left = from.compactArrayLength(11); left > 0; left--) brokers.push(readDescribeClusterBroker(from, version));
   const clusterAuthorizedOperations = from.int32();
-  from.skipTags();
-  return { throttleTimeMs, errorCode, errorMessage, endpointType, clusterId, controllerId, brokers, clusterAuthorizedOperations };
+  let machines: DescribeClusterResponse["machines"];
+  for (let tags = from.unsignedVarint(); tags > 0; tags--) {
+    const tag = from.unsignedVarint();
+    const size = from.unsignedVarint();
+    switch (tag) {
+      case 20000: {
+        machines = own.readField(from, size, (from) => Array.from({ length: from.compactArrayLength(1) }, () => from.int32()));
+        break;
+      }
+      default: from.skip(size);
+    }
+  }
+  const value: DescribeClusterResponse = { throttleTimeMs, errorCode, errorMessage, endpointType, clusterId, controllerId, brokers, clusterAuthorizedOperations };
+  if (machines !== undefined) value.machines = machines;
+  return value;
 }
 
 export function writeDescribeClusterResponse(to: Writer, value: DescribeClusterResponse, version: number): void {
@@ -69,7 +104,15 @@ export function writeDescribeClusterResponse(to: Writer, value: DescribeClusterR
   to.compactArrayLength(value.brokers.length);
   for (const each of value.brokers) writeDescribeClusterBroker(to, each, version);
   to.int32(value.clusterAuthorizedOperations);
-  to.noTags();
+  to.unsignedVarint(value.machines !== undefined ? 1 : 0);
+  if (value.machines !== undefined) {
+    const mark = to.openTag(20000);
+    to.compactArrayLength(value.machines.length);
+    for (const each of value.machines) {
+      to.int32(each);
+    }
+    to.closeTag(mark);
+  }
 }
 
 export function readDescribeClusterBroker(from: Reader, version: number): DescribeClusterBroker {

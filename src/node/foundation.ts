@@ -78,6 +78,7 @@ export async function layFoundation(options: FoundationOptions, cleanup: Cleanup
   const raftPorts = { ...ports, disk: spare?.disk ?? disk };
   const metadata = await openMetadata({
     ports: raftPorts,
+    heldJumpMs: () => clusterClock.heldJumpMs(),
     audit,
     controllerNet,
     config,

@@ -13,9 +13,11 @@ import { comparisonFeatures, LISTS_READERS, PAUSES_PRODUCERS_LEVEL } from "../br
 import { ownContext } from "../broker/metadata/controller/channel.ts";
 import { supportedFeatures, supports } from "../broker/metadata/features.ts";
 import { LOST_DIRECTORY, type MetadataImage, type TopicImage, type VersionRange } from "../broker/metadata/image.ts";
+import { MACHINE_FEATURE_PREFIX, machinesIn } from "../broker/metadata/machines.ts";
 import { IGNORES_CASE_FEATURE } from "../broker/metadata/topic-names.ts";
 import type { ReplicaManager } from "../broker/partition/replica-manager.ts";
 import { ProducerIds } from "../broker/txn/producer-ids.ts";
+import { machineNameAt } from "../common/config/machines.ts";
 import { loggingAs } from "./components.ts";
 import { previousBrokerEpoch } from "./directories.ts";
 import type { DirectoryLoading } from "./directory-loading.ts";
@@ -30,11 +32,16 @@ export function createLifecycle(
   const { ports, config, identity, directories, listeners, metadata, clusterClock, onFatal } = parts;
   const { clock, random, logger } = loggingAs("lifecycle", ports);
   const ids = new Map(identity.directories.map(({ path, id }) => [path, id]));
+  const isElsewhere = (id: number | null, image = metadata.publisher.image): boolean =>
+    id === null || machinesIn(image)(id) !== machinesIn(image)(identity.nodeId);
+  // Until this node has read its own registration, it cannot tell that the controller shares its machine.
+  const isKnownElsewhere = (id: number | null): boolean =>
+    metadata.publisher.image.brokers.has(identity.nodeId) && isElsewhere(id);
   let seemsAnotherToRun = false;
   // This listener comes before the one that loads the logs, which expires producer ids.
   metadata.publisher.subscribe(({ after }) => {
-    const others = [...after.brokers.values()].filter(({ id }) => id !== identity.nodeId);
-    const hasOtherVoter = metadata.raft.describe().voters.some(({ id }) => id !== identity.nodeId);
+    const others = [...after.brokers.values()].filter(({ id }) => isElsewhere(id, after));
+    const hasOtherVoter = metadata.raft.describe().voters.some(({ id }) => isElsewhere(id, after));
     seemsAnotherToRun = hasOtherVoter || others.some(({ fenced }) => !fenced);
     if (hasOtherVoter || others.length > 0) clusterClock.expectOtherClocks();
   });
@@ -51,7 +58,7 @@ export function createLifecycle(
     listeners: listeners.broker,
     // No metadata has been applied yet, so these are the values of the node's file.
     features: new Map([
-      ...registeredFeatures(metadata),
+      ...registeredFeatures(parts),
       ...comparisonFeatures(config.get("odradek.flush.before.ack"), config.get("min.insync.replicas")),
       [LISTS_READERS, { min: 0, max: PAUSES_PRODUCERS_LEVEL }],
       ...(directories.all.some(({ ignoresCase }) => ignoresCase)
@@ -67,7 +74,7 @@ export function createLifecycle(
     health: () => health.report,
     pins: health.pins,
     logs,
-    onClusterTime: (time) => clusterClock.received(time, metadata.raft.leader.leaderId !== identity.nodeId),
+    onClusterTime: (time) => clusterClock.received(time, isKnownElsewhere(metadata.raft.leader.leaderId)),
     awaitsClusterTime: () => clusterClock.isAwaited && seemsAnotherToRun,
     previousBrokerEpoch: previousBrokerEpoch(directories.all),
     heartbeatIntervalMs: Math.max(1, config.get("broker.heartbeat.interval.ms")), // 0 would starve the event loop
@@ -92,9 +99,13 @@ export function createLifecycle(
   return lifecycle;
 }
 
-function registeredFeatures({ authorizer }: Foundation["metadata"]): ReadonlyMap<string, VersionRange> {
-  const features = supportedFeatures();
-  return authorizer === null ? features : new Map([...features, [GROUPS_FEATURE, { min: 0, max: 1 }]]);
+function registeredFeatures({ config, listeners, metadata }: Foundation): ReadonlyMap<string, VersionRange> {
+  // The hosts for clients may be a router's, which several machines share.
+  const forNodes = listeners.broker.find(({ name }) => name === config.static.interBrokerListenerName);
+  const hosts = (forNodes === undefined ? listeners.controller : [forNodes]).map(({ host }) => host);
+  const machine = config.get("odradek.machine")?.trim() || machineNameAt(hosts);
+  const own = [MACHINE_FEATURE_PREFIX + machine, ...(metadata.authorizer === null ? [] : [GROUPS_FEATURE])];
+  return new Map([...supportedFeatures(), ...own.map((name) => [name, { min: 0, max: 1 }] as const)]);
 }
 
 /** The controller elects a last leader again without knowing whether it fsyncs. */
@@ -109,7 +120,8 @@ function warnOfLoss({ directories, identity }: Foundation, image: MetadataImage,
   );
 }
 
-export function createRegistrar({ ports, identity, listeners, metadata }: Foundation): ControllerRegistrar {
+export function createRegistrar(parts: Foundation): ControllerRegistrar {
+  const { ports, identity, listeners, metadata } = parts;
   const { clock, random, logger } = loggingAs("lifecycle", ports);
   return new ControllerRegistrar({
     nodeId: identity.nodeId,
@@ -118,7 +130,7 @@ export function createRegistrar({ ports, identity, listeners, metadata }: Founda
     logger,
     channel: metadata.quickChannel,
     listeners: listeners.controller,
-    features: registeredFeatures(metadata),
+    features: registeredFeatures(parts),
   });
 }
 

@@ -49,6 +49,7 @@ import { result } from "../broker/metadata/controller/result.ts";
 import { alterScramCredentials } from "../broker/metadata/controller/scram-credentials.ts";
 import type { ControllerState } from "../broker/metadata/controller/state.ts";
 import { ElectionCounts } from "../broker/metadata/election-counts.ts";
+import { machinesIn } from "../broker/metadata/machines.ts";
 import { MetadataPublisher } from "../broker/metadata/publisher.ts";
 import type { ControllerMutations } from "../broker/quota/controller-mutations.ts";
 import type { HostAndPort } from "../broker/raft/driver/host.ts";
@@ -92,6 +93,8 @@ export interface MetadataNode {
 export interface MetadataNodeOptions {
   readonly audit?: AuditTrail;
   readonly ports: Ports;
+  /** See `ClusterClock`. */
+  readonly heldJumpMs?: () => number;
   /** For connections to controllers, where their listener uses TLS. */
   readonly controllerNet?: Net;
   readonly config: LiveConfig;
@@ -339,7 +342,7 @@ function openController(
     mutationQuotas: mutationQuotas(mutations),
     operations,
     fenceStale: fenceStaleBroker,
-    periodic: [...periodicElections(options), ...tokenExpiry(config, tokens, clock)],
+    periodic: [...periodicElections(options), ...tokenExpiry(options, tokens, clock)],
     onFatal,
   });
 }
@@ -352,18 +355,23 @@ function tokenRules(config: LiveConfig): TokenRules {
   };
 }
 
-function timeAt({ heartbeats }: ControllerState, clock: Clock): { earliestMs: number; latestMs: number } {
+function timeAt({ heartbeats, image }: ControllerState, clock: Clock): { earliestMs: number; latestMs: number } {
   const ownMs = clock.nowMs();
   return clock.isShared === true
     ? { earliestMs: ownMs, latestMs: ownMs }
-    : heartbeats.clocks.timeFor(ownMs, clock.ticksMs());
+    : heartbeats.clocks.timeFor(ownMs, clock.ticksMs(), machinesIn(image));
 }
 
 /** Tokens that this node knows nothing of are kept as they are. */
-function tokenExpiry(config: LiveConfig, { secrets }: TokenRules, clock: Clock): PeriodicTask[] {
+function tokenExpiry(
+  { config, heldJumpMs }: MetadataNodeOptions,
+  { secrets }: TokenRules,
+  clock: Clock,
+): PeriodicTask[] {
   if (secrets === null) return [];
   const intervalMs = config.get("delegation.token.expiry.check.interval.ms");
-  return [{ intervalMs, decide: (state) => removeExpiredTokens(state, timeAt(state, clock).earliestMs) }];
+  const expiryMs = (state: ControllerState): number => timeAt(state, clock).earliestMs - (heldJumpMs?.() ?? 0);
+  return [{ intervalMs, decide: (state) => removeExpiredTokens(state, expiryMs(state)) }];
 }
 
 /** This node's own broker forwards requests too, without an Envelope. */

@@ -3,6 +3,7 @@
 import { expect, test } from "bun:test";
 import { Reader } from "../../protocol/bytes/reader.ts";
 import { Writer } from "../../protocol/bytes/writer.ts";
+import { DescribeCluster } from "../../protocol/generated/describe-cluster.ts";
 import { ownApis } from "../../protocol/own/apis.ts";
 import { AlterStatus, ReportBackup } from "../../protocol/own/messages/alter-status.ts";
 import { CheckDirectory } from "../../protocol/own/messages/check-directory.ts";
@@ -157,6 +158,16 @@ test("the tagged fields of OffsetForLeaderEpoch", () => {
     roundTrip(message, "Response", response, 4),
     hex(encode(message, "Request", request, 3)),
     hex(encode(message, "Request", { ...request, wantsLease: false }, 4)),
+  ]).toMatchSnapshot();
+});
+
+test("the tagged fields of DescribeCluster", () => {
+  const request = { includeClusterAuthorizedOperations: false, endpointType: 1, includeFencedBrokers: true };
+  const response = { throttleTimeMs: 0, errorCode: 0, errorMessage: null, endpointType: 1, clusterId: "c" };
+  const nodes = { controllerId: 1, brokers: [], clusterAuthorizedOperations: 0, machines: [1, 1] };
+  expect([
+    roundTrip(DescribeCluster, "Request", { ...request, wantsMachines: true }, 2),
+    roundTrip(DescribeCluster, "Response", { ...response, ...nodes }, 2),
   ]).toMatchSnapshot();
 });
 

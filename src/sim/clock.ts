@@ -15,6 +15,8 @@ export class WallClock {
   offsetMs = 0;
   /** Milliseconds gained per millisecond. */
   drift = 0;
+  /** Its jumps stand for time that has passed, so a node follows them at once, as it does the test broker's clock. */
+  isTrusted = false;
   private readonly world: World;
 
   constructor(world: World) {
@@ -52,6 +54,10 @@ export class SimClock implements Clock {
     this.wall = wall;
     this.dice = dice;
     this.startedMs = world.nowMs;
+  }
+
+  get isShared(): boolean {
+    return this.wall.isTrusted;
   }
 
   nowMs(): number {

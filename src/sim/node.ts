@@ -19,6 +19,8 @@ export type Ending = "process" | "power";
 
 export interface NodeOptions {
   readonly host: string;
+  /** For a further node on a host: its name in the trace, and the host's clock. */
+  readonly further?: { readonly name: string; readonly wall: WallClock };
   readonly disk: DiskOptions;
   readonly store: SimStore | null;
   /** `log.dirs`; the first holds the metadata log. */
@@ -56,6 +58,7 @@ export const PORT = 9092;
 
 export class SimNode {
   readonly host: string;
+  readonly name: string;
   readonly disk: SimDisk;
   readonly wall: WallClock;
   current: Incarnation | null = null;
@@ -73,8 +76,9 @@ export class SimNode {
     this.network = network;
     this.events = events;
     this.host = options.host;
-    this.disk = new SimDisk(world, options.host, options.disk);
-    this.wall = new WallClock(world);
+    this.name = options.further?.name ?? options.host;
+    this.disk = new SimDisk(world, this.name, options.disk);
+    this.wall = options.further?.wall ?? new WallClock(world);
     this.store = options.store;
     this.prepare = options.prepare ?? null;
     const file = options.settings === undefined ? null : new Map(options.settings);
@@ -94,7 +98,7 @@ export class SimNode {
   start(): void {
     const { world } = this;
     const number = ++this.incarnations;
-    const life = new Life(`${this.host} run ${number}`);
+    const life = new Life(`${this.name} run ${number}`);
     const disk = new ProcessDisk(this.disk, life, () => world.afterThis(() => this.events.doomed(incarnation)));
     const incarnation: Incarnation = { number, life, disk, broker: null, failure: null, stopping: false };
     this.current = incarnation;
@@ -157,7 +161,7 @@ export class SimNode {
 
   private ports(life: Life, disk: ProcessDisk, number: number): Ports {
     const { world, host, store } = this;
-    const label = `${host} ${number}`;
+    const label = `${this.name} ${number}`;
     const clock = new SimClock(world, life, this.wall, world.dice(`clock ${label}`));
     const optional = pickPorts(world.dice(`ports ${label}`));
     disk.offer(optional, this.network);
@@ -180,7 +184,7 @@ export class SimNode {
   private logger(life: Life): Logger {
     const log = (level: string) => (message: string) => {
       if (!life.isActive) return;
-      this.world.note(`${this.host} ${level}: ${message}`);
+      this.world.note(`${this.name} ${level}: ${message}`);
       this.events.logged(message);
       if (level === "error" && /bug|unexpected failure|AssertionError/i.test(message)) {
         this.world.fail("no handler fails unexpectedly", message);

@@ -98,7 +98,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
   "Leader election and reassignment": [
     "An only replica whose log is missing, as on an empty disk, [stays offline](recovery.md#a-log-directory-is-missing). Apache serves it empty.",
     "A new quorum elects its first leader only when [all voters run](what-survives-what.md#a-voter-that-has-never-run). Apache needs a majority.",
-    "Brokers that advertise the same host names get no two replicas of a new partition if another host can take one. Apache considers only racks.",
+    "The brokers of one machine get no two replicas of a new partition if another machine can take one. Apache considers only racks.",
     "A replica that is reassigned away also leaves the eligible leader replicas (KIP-966). Apache keeps it, which can leave the partition leaderless.",
     "A partition's only replica leads again if `min.insync.replicas` has changed while it was down. Apache forgets that it is eligible, and needs an unclean election.",
     "After all replicas have crashed, and in an unclean election, the best log is elected, which means that the replica with the most recent log leads. Apache elects the last leader or the first running replica.",

@@ -5,6 +5,7 @@
  * Errors (AuthHelper.computeDescribeClusterResponse): UNSUPPORTED_ENDPOINT_TYPE, MISMATCHED_ENDPOINT_TYPE
  * (INVALID_REQUEST for both at v0); on a controller UNSUPPORTED_VERSION below metadata.version 3.7-IV0.
  */
+
 import { code, type ErrorName, KafkaError } from "../../../protocol/errors.ts";
 import {
   DescribeCluster,
@@ -14,6 +15,7 @@ import {
 } from "../../../protocol/generated/describe-cluster.ts";
 import { supports } from "../metadata/features.ts";
 import type { MetadataImage } from "../metadata/image.ts";
+import { machinesIn } from "../metadata/machines.ts";
 import { anyAliveBroker } from "../metadata/topic-view.ts";
 import { api, type RequestContext } from "./handler/api.ts";
 import type { Services } from "./handler/services.ts";
@@ -100,6 +102,7 @@ function cluster(
     clusterId,
     controllerId: nodes.some(({ brokerId }) => brokerId === named) ? (named ?? NO_NODE) : NO_NODE,
     brokers: nodes,
+    ...(request.wantsMachines === true && { machines: nodes.map(({ brokerId }) => machinesIn(image)(brokerId)) }),
     clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
       ? clusterOperationsFor(services, context)
       : operationsOmitted,

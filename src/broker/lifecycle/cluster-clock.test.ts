@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { FakeClock } from "../../../base/testing/fake-clock.ts";
 import { silent } from "../../../storage/testing/log-fixture.ts";
 import { READING_KEPT_MS } from "../metadata/controller/node-clocks.ts";
+import { JUMP_HELD_MS } from "./clock-jumps.ts";
 import { ClusterClock, JUMP_SETTLES_MS, UNCONFIRMED_KEPT_MS } from "./cluster-clock.ts";
 
 const DAY = 86_400_000;
@@ -76,4 +77,21 @@ test("under Apache Kafka's controller the own clock counts, once an agreed time 
   own.advance(1);
   clock.received(undefined, true);
   expect(interval()).toEqual([0, 0]);
+});
+
+test("without another machine, each jump ahead counts for expiry a day later, and a corrected one never", () => {
+  const { own, clock, interval } = started();
+  own.advance(UNCONFIRMED_KEPT_MS);
+  own.jumpWall(30 * DAY);
+  expect([interval(), clock.heldJumpMs()]).toEqual([[0, 30 * DAY], 30 * DAY]);
+  own.jumpWall(-30 * DAY);
+  expect([interval(), clock.heldJumpMs()]).toEqual([[0, 0], 0]);
+  for (const jumps of [1, 2]) {
+    own.jumpWall(DAY);
+    expect(interval()).toEqual([0, jumps * DAY]);
+    own.advance(JUMP_HELD_MS / 2);
+  }
+  expect(interval()).toEqual([DAY, 2 * DAY]);
+  own.advance(JUMP_HELD_MS / 2);
+  expect(interval()).toEqual([2 * DAY, 2 * DAY]);
 });

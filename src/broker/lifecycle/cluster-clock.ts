@@ -4,11 +4,13 @@
  * close.
  *
  * Heartbeat responses bring the interval. Between them it advances by the monotonic clock, so a jump of the wall clock
- * deletes nothing even for a moment.
+ * deletes nothing even for a moment. Without another machine's clock, a jump ahead counts for expiry after a day.
  */
+
 import type { Cancel, Clock, Logger } from "../../../base/ports.ts";
 import { shareScheduler } from "../../../base/scheduler.ts";
 import { type ClusterTime, DIFFERENCE_MS_MAX, READING_KEPT_MS } from "../metadata/controller/node-clocks.ts";
+import { ClockJumps } from "./clock-jumps.ts";
 
 /** For how long a time that no majority has confirmed is kept, or a second clock awaited, while none is reported. */
 export const UNCONFIRMED_KEPT_MS = 60_000;
@@ -27,6 +29,7 @@ export class ClusterClock implements Clock {
   readonly loop: Clock["loop"];
   readonly #own: Clock;
   readonly #logger: Logger;
+  readonly #jumps: ClockJumps;
   /** Null if there is no other clock to compare with. */
   #interval: Interval | null = null;
   #receivedMs = 0;
@@ -36,11 +39,12 @@ export class ClusterClock implements Clock {
   #aheadSinceMs: number | null = null;
   /** A majority still has another time, well after this node's clock has jumped ahead. */
   #isOutvoted = false;
-  #loggedState: "agrees" | "off" | "undecided" = "agrees";
+  #loggedState: "agrees" | "off" | "undecided" | "jumped" = "agrees";
 
   constructor(own: Clock, logger: Logger) {
     this.#own = own;
     this.#logger = logger;
+    this.#jumps = new ClockJumps(own);
     this.loop = own.loop;
     shareScheduler(own, this);
   }
@@ -54,10 +58,16 @@ export class ClusterClock implements Clock {
 
   earliestMs(): number {
     const ownMs = this.#own.nowMs();
-    if (this.#interval === null) return this.isAwaited ? 0 : ownMs;
+    if (this.#interval === null) return this.isAwaited ? 0 : ownMs - this.heldJumpMs();
     const earliestMs = Math.floor(this.#own.ticksMs() + this.#interval.earliestMs);
     const isOwnWrong = this.#interval.isConfirmed && earliestMs - ownMs > DIFFERENCE_MS_MAX;
     return isOwnWrong ? earliestMs : Math.min(ownMs, earliestMs);
+  }
+
+  /** How far this machine's clock has jumped ahead, as far as expiry does not follow it yet. */
+  heldJumpMs(): number {
+    const heldMs = this.#jumps.heldMs();
+    return this.#interval === null && this.#own.isShared !== true ? heldMs : 0;
   }
 
   isAheadOfSystem(): boolean {
@@ -76,7 +86,7 @@ export class ClusterClock implements Clock {
     this.#own.turnEnd(run);
   }
 
-  /** The cluster has other nodes, and this node's clock has not been compared with any of theirs yet. */
+  /** The cluster has other machines, and this node's clock has not been compared with any of theirs yet. */
   get isAwaited(): boolean {
     return this.#awaitedUntilMs !== null && this.#own.ticksMs() < this.#awaitedUntilMs;
   }
@@ -86,19 +96,19 @@ export class ClusterClock implements Clock {
     return this.#isOwnAhead && this.#receivedMs - (this.#aheadSinceMs ?? Infinity) < JUMP_SETTLES_MS;
   }
 
-  /** The metadata shows another node. Only the first call counts. */
+  /** The metadata shows another machine. Only the first call counts. */
   expectOtherClocks(): void {
     if (this.#own.isShared !== true) this.#awaitedUntilMs ??= this.#own.ticksMs() + UNCONFIRMED_KEPT_MS;
   }
 
   /**
-   * The time is undefined from a controller that knows no second clock. If that is another node, which could compare
-   * its own, it runs Apache Kafka or release 0.7 and will never send one.
+   * The time is undefined from a controller that knows no second clock. If that is on another machine, it could
+   * compare its own, so it runs Apache Kafka or release 0.7 and will never send one.
    */
-  received(time: ClusterTime | undefined, isFromOtherNode: boolean): void {
+  received(time: ClusterTime | undefined, isFromOtherMachine: boolean): void {
     if (this.#own.isShared === true) return;
     const ticksMs = this.#own.ticksMs();
-    if (time !== undefined || isFromOtherNode) this.#awaitedUntilMs = Number.NEGATIVE_INFINITY;
+    if (time !== undefined || isFromOtherMachine) this.#awaitedUntilMs = Number.NEGATIVE_INFINITY;
     const keptMs = this.#interval?.isConfirmed === true ? READING_KEPT_MS : UNCONFIRMED_KEPT_MS;
     if (time !== undefined) this.#adopt(time, ticksMs);
     else if (ticksMs - this.#receivedMs > keptMs) this.#interval = null;
@@ -125,13 +135,17 @@ export class ClusterClock implements Clock {
   #logChange(): void {
     const interval = this.#interval;
     const aheadMs = interval === null ? 0 : this.#own.nowMs() - this.earliestMs();
-    const state =
+    const compared =
       interval?.isConfirmed === false ? "undecided" : Math.abs(aheadMs) > DIFFERENCE_MS_MAX ? "off" : "agrees";
+    const state = this.heldJumpMs() > 0 ? "jumped" : compared;
     if (state === this.#loggedState) return;
     this.#loggedState = state;
     const seconds = (ms: number): number => Math.round(Math.abs(ms) / 1_000);
     if (state === "agrees") this.#logger.info("Retention and expiry follow this node's clock again");
-    else if (state === "off") {
+    else if (state === "jumped") {
+      const difference = `${seconds(this.heldJumpMs())} s`;
+      this.#logger.warn(`This node's clock has jumped ${difference} ahead: retention and expiry follow it after a day`);
+    } else if (state === "off") {
       const difference = `${seconds(aheadMs)} s ${aheadMs > 0 ? "ahead of" : "behind"}`;
       this.#logger.warn(`This node's clock is ${difference} the cluster's: retention and expiry follow the cluster's`);
     } else {

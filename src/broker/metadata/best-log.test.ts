@@ -30,6 +30,12 @@ test.each([
   ["the first of equal logs wins", ["down", log(9, 9), log(9, 9)].map(candidate), 2, "2 leads"],
   ["a later epoch beats a longer log", [log(20, 5), log(9, 5, 2, 5), "down"].map(candidate), 2, "2 leads"],
   ["two empty logs can be complete", [empty, empty, "down"].map(candidate), 2, "1 leads"],
+  [
+    "two on one machine prove nothing",
+    [candidate(log(9)), { ...candidate(log(9)), machine: 1 }, candidate("down")],
+    2,
+    "1 waits for [3]",
+  ],
   ["one candidate proves nothing", [log(9), "down", "pending"].map(candidate), 2, "1 waits for [2,3]"],
   ["a lagging replica is no witness", [candidate(log(9)), other(log(9)), candidate("down")], 2, "1 waits for [3]"],
   ["a log below a high watermark is no witness", [log(9, 9), log(8), "down"].map(candidate), 2, "1 waits for [3]"],

@@ -4,9 +4,10 @@
  * partition that waits.
  *
  * A *candidate* is a replica that was given every committed record. After a restart its disk may be an old copy, which
- * passes every local check. At most one disk is assumed to be wrong unnoticed, so the better of two candidates is
- * complete.
+ * passes every local check. At most one machine's disks are assumed to be wrong unnoticed, so the better of two
+ * candidates on different machines is complete.
  */
+import { byMachine } from "../../common/config/machines.ts";
 
 /** Where a replica's log ends. */
 export interface LogEnd {
@@ -20,6 +21,8 @@ export interface LogEnd {
 
 export interface ComparedReplica {
   readonly id: number;
+  /** See `independentIn`. It is missing in the report of an earlier release. */
+  readonly machine?: number;
   readonly isCandidate: boolean;
   /** Its broker has `odradek.flush.before.ack=true`, so a power loss has taken no committed record. */
   readonly fsyncs: boolean;
@@ -52,7 +55,8 @@ export function compareLogs(all: readonly ComparedReplica[], minInsync: number, 
   const credible = candidates.filter(({ log }) => !candidates.some((other) => lacksCommitted(log, other.log)));
   const bestCandidate = latestOf(credible) ?? latestOf(candidates);
   const better = latestOf(reported.filter((each) => disproves(each, bestCandidate)));
-  if (firstElection === undefined && better === null && credible.filter(({ fsyncs }) => fsyncs).length >= 2) {
+  const witnesses = byMachine(credible.filter(({ fsyncs }) => fsyncs));
+  if (firstElection === undefined && better === null && witnesses.length >= 2) {
     return { best: bestCandidate, waitsFor: [], isComplete: true, isDecided: true };
   }
   const idsWhere = (holds: (replica: ComparedReplica) => boolean): number[] =>

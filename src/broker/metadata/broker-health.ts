@@ -2,6 +2,7 @@
  * The faults of brokers, their log directories and links, as reported and as the controller records them (ADR 46).
  * A record is a cluster-wide setting, which Apache Kafka stores and ignores. It counts only for the broker epoch in it.
  */
+
 import { configResourceTypes } from "../../../protocol/config-resources.ts";
 import { BROKER_HEALTH_PREFIX, LEADER_PINS_PREFIX } from "../config/rows/own.ts";
 import {
@@ -12,6 +13,7 @@ import {
   type PartitionRegistration,
   UNASSIGNED_DIRECTORY,
 } from "./image.ts";
+import { countIndependent } from "./machines.ts";
 import { type MetadataRecord, record } from "./records/record.ts";
 
 export type DiskFault = "slow" | "stalled" | "full";
@@ -61,10 +63,12 @@ export const nodeStateTexts: Readonly<Record<NodeState, string>> = {
 const nodeStates: readonly NodeState[] = ["silent", "slow", "recovering"];
 
 /**
- * How many replicas must stay in sync if a silent or slow one leaves early. A replica that leaves a sufficient ISR does
- * not become an eligible leader replica, so with only one left, a single failure could lose committed records.
+ * Whether enough replicas stay in sync if a silent or slow one leaves early. A replica that leaves a sufficient ISR
+ * does not become an eligible leader replica, so with only one machine left, a single failure could lose committed
+ * records.
  */
-export const earlyIsrMin = (minInsync: number): number => Math.max(2, minInsync);
+export const sufficesAfterEarlyLeave = (image: MetadataImage, isr: readonly number[], minInsync: number): boolean =>
+  isr.length >= minInsync && countIndependent(image, isr) >= 2;
 
 /** Leaves out what it does not understand: the text may come from a later release, or from an operator. */
 export function parseHealth(text: string): HealthReport & RecordedHealth {
@@ -180,7 +184,7 @@ export function isKeptOutOfIsr(
     const healthy = partition.isr.filter(
       (id) => !isNodeFault(healthOf(image, id).node) && !isDiskFault(replicaState(image, partition, id)),
     );
-    if (healthy.length >= earlyIsrMin(minInsync)) return true;
+    if (sufficesAfterEarlyLeave(image, healthy, minInsync)) return true;
   }
   const own = replicaState(image, partition, brokerId);
   if (own === undefined) return false;

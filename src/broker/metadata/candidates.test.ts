@@ -14,7 +14,9 @@ import { emptyImage } from "./image.ts";
 import { record } from "./records/record.ts";
 
 /** Each broker has its id as `min.insync.replicas` in its file, and only broker 3 fsyncs. */
-const brokers = new Map([2, 3].map((id) => [id, { features: new Map(comparisonFeatures(id === 3, id)) }]));
+const brokers = new Map(
+  [2, 3].map((id) => [id, { id, endpoints: new Map(), features: new Map(comparisonFeatures(id === 3, id)) }]),
+);
 const cluster = { ...emptyImage(), brokers };
 const partition = { replicas: [1, 2, 3], isr: [], elr: [], lastKnownElr: [] };
 

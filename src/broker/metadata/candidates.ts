@@ -1,4 +1,5 @@
 /** What the metadata says about the replicas whose logs are compared in an election (best-log.ts). */
+
 import { configResourceTypes } from "../../../protocol/config-resources.ts";
 import { overrideIn } from "../config/topic-overrides.ts";
 import type { ComparedReplica } from "./best-log.ts";
@@ -9,6 +10,7 @@ import {
   type PartitionRegistration,
   type VersionRange,
 } from "./image.ts";
+import { independentIn } from "./machines.ts";
 
 /**
  * A broker's registration lists these among its supported features, which are never finalized. That is the only place
@@ -72,15 +74,22 @@ const storedMinInsync = (image: MetadataImage, type: number, name: string): numb
   overrideIn(configOf(image, type, name), MIN_INSYNC);
 
 export function comparedReplicas(
-  { brokers }: MetadataImage,
+  image: MetadataImage,
   partition: PartitionRegistration,
   logOf: (brokerId: number, isInRepair: boolean) => ComparedReplica["log"],
 ): ComparedReplica[] {
   const candidates = candidatesOf(partition);
   return partition.replicas.map((id, index) => {
-    const fsyncs = brokers.get(id)?.features.get(FSYNCS)?.max === 1;
+    const fsyncs = image.brokers.get(id)?.features.get(FSYNCS)?.max === 1;
     const isCandidate = candidates.includes(id);
     const isInRepair = isCandidate && partition.directories[index] === LOST_DIRECTORY;
-    return { id, isCandidate, fsyncs, ...(isInRepair && { isInRepair }), log: logOf(id, isInRepair) };
+    return {
+      id,
+      machine: independentIn(image)(id),
+      isCandidate,
+      fsyncs,
+      ...(isInRepair && { isInRepair }),
+      log: logOf(id, isInRepair),
+    };
   });
 }

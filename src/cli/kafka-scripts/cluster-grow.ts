@@ -6,7 +6,7 @@ import { ownerOf } from "../../broker/config/own-topics.ts";
 import { FACTOR_FLOOR_SETTING, GROWTH_SETTING } from "../../broker/config/replication-defaults.ts";
 import { isInternalTopic } from "../../broker/metadata/topic-names.ts";
 import type { Client } from "../../client/client.ts";
-import { machineCount } from "../../common/config/machines.ts";
+import { byMachine } from "../../common/config/machines.ts";
 import { OWNER_SETTING } from "../../common/config/topic-owner.ts";
 import { type ClusterAccess, Rejected } from "../../services/balancer/cluster/access.ts";
 import { describeOnBrokers } from "../../services/balancer/cluster/client-access.ts";
@@ -45,9 +45,12 @@ export function grow(client: Client, options: GrowOptions, context: ToolContext)
   return Execution.run(client, { throttle: options.throttle, wait: true }, context, async (execution) => {
     const { access } = execution;
     const running = (await access.brokers()).filter(({ isLive }) => isLive);
-    const [live, machines] = [running.map(({ id }) => id), machineCount(running)];
+    const [live, machines] = [running.map(({ id }) => id), byMachine(running).length];
     if (machines < Math.min(GROWN_FACTOR, live.length)) {
-      throw new Rejected(`Three replicas need three machines, and the running nodes are on ${machines}.`);
+      throw new Rejected(
+        `Three replicas need three machines, and the running nodes are on ${machines}. ` +
+          "If several machines advertise one host, give each its own odradek.machine.",
+      );
     }
     if (live.length < GROWN_FACTOR) {
       throw new Rejected(`Three replicas need three running brokers, and the cluster has ${live.length}.`);

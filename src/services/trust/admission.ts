@@ -2,7 +2,7 @@
 import * as v from "valibot";
 import type { MetadataImage } from "../../broker/metadata/image.ts";
 import { hasTieredTopics } from "../../broker/metadata/state-topics.ts";
-import { idsOfMachine, indexBeside } from "../../common/config/machines.ts";
+import { idsOfMember, indexBeside } from "../../common/config/machines.ts";
 import { firstPortSchema, hostSchema, type Invitation, nodeIdSchema, refusal, type TrustState } from "./state.ts";
 
 const word = v.pipe(v.string(), v.regex(/^[\w.+-]{1,64}$/));
@@ -31,7 +31,7 @@ export const TIERED_HINT =
 export const isRunning = ({ brokers }: MetadataImage, id: number): boolean => brokers.get(id)?.fenced === false;
 
 /** The ids of a member's node, and of the registered nodes that share its key. */
-export const nodesOfMember = ({ brokers }: MetadataImage, id: number): number[] => idsOfMachine(id, brokers.keys());
+export const nodesOfMember = ({ brokers }: MetadataImage, id: number): number[] => idsOfMember(id, brokers.keys());
 
 export const runsAnyNode = (image: MetadataImage, id: number): boolean =>
   nodesOfMember(image, id).some((each) => isRunning(image, each));

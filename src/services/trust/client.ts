@@ -5,7 +5,7 @@ import { askNode, describeCluster } from "../../client/admin/cluster.ts";
 import { describeConfigs } from "../../client/admin/configs.ts";
 import type { Client } from "../../client/client.ts";
 import { ClientError } from "../../client/errors.ts";
-import { idsOfMachine, indexBeside } from "../../common/config/machines.ts";
+import { idsOfMember, indexBeside } from "../../common/config/machines.ts";
 import type { TrustCommand, TrustReport } from "./administration.ts";
 import { ManageTrust, TRUST_VERSION_SETTING } from "./messages.ts";
 
@@ -39,7 +39,7 @@ export async function withNodesBeside(
     return [...ids];
   const { nodes } = await sendTrustCommand(client, { action: "describe" });
   const members = ids.filter((id) => nodes.some((node) => node.id === id));
-  return [...new Set([...ids, ...members.flatMap((id) => idsOfMachine(id, known))])];
+  return [...new Set([...ids, ...members.flatMap((id) => idsOfMember(id, known))])];
 }
 
 /** Locks out those of the nodes that are still members, and returns their ids. */

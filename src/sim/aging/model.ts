@@ -118,6 +118,7 @@ class Run {
     this.#context = context;
     this.#network = new Network(world, { delayMeanMs: 1, cutsMax: 0, windowBytes: 1 << 20 });
     this.#machines = Array.from({ length: shape.size }, (_, n) => new Machine(this.#network, shape, n + 1));
+    for (const { node } of this.#machines) node.wall.isTrusted = shape.size === 1;
     this.#clientsWall = new WallClock(world);
     this.#admin = this.#client();
     const of = (protocol: Protocol): Application => {

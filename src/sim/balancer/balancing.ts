@@ -141,6 +141,7 @@ export class Balancing {
       id,
       rack: rackOf(id),
       host: `${id}`,
+      machine: id,
       isLive: true,
       disk: null,
     }));

@@ -34,12 +34,19 @@ export class Machine {
   readonly #network: Network;
   #disks = 0;
 
-  constructor(network: Network, setup: Setup, id: number) {
+  /** With `first`, it is a further node on the host of that one, as 1002 is beside 2. */
+  constructor(network: Network, setup: Setup, id: number, first?: Machine) {
     this.id = id;
     this.#setup = setup;
     this.#network = network;
     this.directories = ["/data", "/data2"].slice(0, setup.directories);
-    const options = { host: hostOf(id), disk: DISK, store: null, settings: Object.entries(this.#settings()) };
+    const options = {
+      host: hostOf(first?.id ?? id),
+      ...(first && { further: { name: `${first.node.host} node ${id}`, wall: first.node.wall } }),
+      disk: DISK,
+      store: null,
+      settings: Object.entries(this.#settings()),
+    };
     this.node = new SimNode(network.world, network, options, {
       ready: () => {},
       logged: () => {},
@@ -77,8 +84,8 @@ export class Machine {
   }
 
   listeners(roles: string, controllerPort = PORT + 1): string {
-    const host = hostOf(this.id);
-    const broker = roles.includes("broker") ? [`PLAINTEXT://${host}:${PORT}`] : [];
+    const [host, port] = [hostOf(this.id % 1_000), PORT + 4 * Math.floor(this.id / 1_000)];
+    const broker = roles.includes("broker") ? [`PLAINTEXT://${host}:${port}`] : [];
     return [...broker, ...(roles.includes("controller") ? [`CONTROLLER://${host}:${controllerPort}`] : [])].join(",");
   }
 

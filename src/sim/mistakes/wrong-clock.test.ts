@@ -95,14 +95,28 @@ test.each([0, 1, 2])(
   NO_TEST_TIMEOUT,
 );
 
-test.each([1, 3] as const)(
-  "after a machine with %d node(s) has slept for a month, retention goes on",
-  (size) => {
-    const kept = keptAfter(size, async (clocks, wait) => {
+test(
+  "after all three machines have slept for a month, retention goes on",
+  () => {
+    const kept = keptAfter(3, async (clocks, wait) => {
       for (const clock of clocks) clock.jump(MONTH_MS);
       await wait();
     });
-    expect(kept).toEqual({ records: Array(size).fill(0), offsets: 0 });
+    expect(kept).toEqual({ records: [0, 0, 0], offsets: 0 });
+  },
+  NO_TEST_TIMEOUT,
+);
+
+test(
+  "the clock of a single node that is a month ahead for some seconds deletes and expires nothing",
+  () => {
+    const kept = keptAfter(1, async ([clock], wait) => {
+      clock.jump(MONTH_MS);
+      await wait();
+      clock.jump(-MONTH_MS);
+      await wait();
+    });
+    expect(kept).toEqual({ records: [1], offsets: 1 });
   },
   NO_TEST_TIMEOUT,
 );

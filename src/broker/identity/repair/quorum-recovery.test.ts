@@ -26,10 +26,11 @@ const config = {
 };
 
 /** The log has a partition with `committedIsr`, and then an uncommitted change to `latestIsr`. */
-function survivor(committedIsr: number[], latestIsr = committedIsr) {
-  const withIsr = (isr: number[]) => newPartition(clusterImage(brokers), topicId, 0, [1, 2, 3], isr);
+function survivor(committedIsr: number[], latestIsr = committedIsr, replicas = [1, 2, 3]) {
+  const all = [...new Set([1, 2, 3, ...replicas])].map((id) => ({ id }));
+  const withIsr = (isr: number[]) => newPartition(clusterImage(all), topicId, 0, replicas, isr);
   const topic = record("TopicRecord", { name: "orders", topicId });
-  const committed = [...bootstrapRecords(), ...brokers.map(brokerRecord), topic, withIsr(committedIsr)];
+  const committed = [...bootstrapRecords(), ...all.map(brokerRecord), topic, withIsr(committedIsr)];
   const batch = (records, offset) => encodeEntries({ records: records.map(writeRecord) }, offset, 1, 0);
   const log = Buffer.concat([batch(committed, 0), batch([withIsr(latestIsr)], committed.length)]);
   const disk = MemoryDisk.holding([
@@ -76,4 +77,13 @@ test("a recovery that is repeated after a power loss at any operation still know
     const { image, voters } = readStoredMetadata(disk, "/data");
     expect([allowed, partitionIn(image).isr, voters?.map(({ id }) => id)]).toEqual([allowed, [1], [1]]);
   }
+});
+
+test.each([
+  [[], [2, 3, 1002, 1003], { leader: 1001, isr: [1001] }],
+  [[2], [3, 1003], { leader: 1002, isr: [1002, 1001] }],
+])("a lost voter takes its machine's further nodes with it; kept: %j", (kept, lost, expected) => {
+  const lane = [1002, 1001, 1003];
+  const plan = planRecovery(survivor(lane, lane, lane), config, kept);
+  expect([plan.lostBrokers, partitionIn(plan.recovered)]).toMatchObject([lost, expected]);
 });

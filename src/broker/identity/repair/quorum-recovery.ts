@@ -10,6 +10,7 @@ import type { StaticConfig } from "../../config/static-config.ts";
 import { applyRecords } from "../../metadata/apply.ts";
 import { isComparisonFeature } from "../../metadata/candidates.ts";
 import { type MetadataImage, NO_LEADER, type PartitionRegistration } from "../../metadata/image.ts";
+import { machinesWithVoters } from "../../metadata/machines.ts";
 import { record } from "../../metadata/records/record.ts";
 import { writeRecord } from "../../metadata/records/serde.ts";
 import { partitionRecord, snapshotRecords, targetOf } from "../../metadata/snapshot.ts";
@@ -52,7 +53,11 @@ export class CannotRecover extends Error {
   override readonly name = "CannotRecover";
 }
 
-/** Changes nothing. `keptBrokers` are other voters whose partitions have survived. @throws CannotRecover */
+/**
+ * Changes nothing. A lost voter takes the brokers of its machine with it, unless the survivor or one of `keptBrokers`,
+ * whose partitions have survived, is on that machine too.
+ * @throws CannotRecover
+ */
 export function planRecovery(
   { disk }: RepairPorts,
   config: StaticConfig,
@@ -72,9 +77,12 @@ export function planRecovery(
   const { directoryId } = properties;
   const survivor = { id: nodeId, directoryId, endpoints, kraftVersions: supportedKraftVersions };
   const otherVoters = (stored.voters ?? staticVoters(config)).filter(({ id }) => id !== nodeId);
-  const lostBrokers = otherVoters
-    .map(({ id }) => id)
-    .filter((id) => stored.image.brokers.has(id) && !keptBrokers.includes(id));
+  const machineOf = machinesWithVoters(stored.image, [survivor, ...otherVoters]);
+  const voterIds = otherVoters.map(({ id }) => id);
+  const lostMachines = new Set(voterIds.map(machineOf)).difference(new Set([nodeId, ...keptBrokers].map(machineOf)));
+  const lostBrokers = [...stored.image.brokers.keys()]
+    .filter((id) => lostMachines.has(machineOf(id)) || (voterIds.includes(id) && !keptBrokers.includes(id)))
+    .sort((a, b) => a - b);
   return { directory, stored, survivor, otherVoters, lostBrokers, ...recoveredImage(stored, lostBrokers) };
 }
 

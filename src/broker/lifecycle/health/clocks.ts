@@ -47,7 +47,8 @@ function explain(readings: readonly ClockReading[], base: Omit<ClockReading, "no
   });
 }
 
-function minutesText(ms: number): string {
+export function minutesText(ms: number): string {
   const minutes = Math.round(ms / 60_000);
+  if (minutes >= 4_320) return `${Math.round(minutes / 1_440)} days`;
   return minutes < 90 ? `${minutes} min` : `${(minutes / 60).toFixed(1)} h`;
 }

@@ -9,6 +9,7 @@ import type { LogDirectory } from "../../../../storage/log-dir/log-dir.ts";
 import type { ScramLogin } from "../../config/sasl.ts";
 import { type DirectoryState, type HealthReport, hasLateDisk, type LinkState } from "../../metadata/broker-health.ts";
 import type { MetadataImage } from "../../metadata/image.ts";
+import { countIndependent } from "../../metadata/machines.ts";
 import type { FetchProgress } from "../../partition/follower/fetcher.ts";
 import type { LeaderChannel } from "../../partition/follower/fetcher-options.ts";
 import { CoordinatorCheck, type CoordinatorCheckOptions } from "./coordinator-check.ts";
@@ -146,7 +147,7 @@ export class NodeHealth {
   }
 
   /**
-   * Whether this broker is or just was paused, out of touch with two peers, or without a controller for most of a
+   * Whether this broker is or just was paused, out of touch with two machines, or without a controller for most of a
    * session. Only then can it have lost a leadership without reading that within milliseconds.
    */
   get mayLackMetadata(): boolean {
@@ -211,7 +212,9 @@ export class NodeHealth {
     this.#ticksWithoutController = hasController() ? 0 : this.#ticksWithoutController + 1;
     const overdue = [...image().brokers.keys()].filter((id) => this.#peers.waitedMs(id) >= DOUBT_MS);
     const hasCause =
-      lateMs >= DOUBT_MS || overdue.length >= 2 || this.#ticksWithoutController * TICK_MS > sessionLeftMs;
+      lateMs >= DOUBT_MS ||
+      countIndependent(image(), overdue) >= 2 ||
+      this.#ticksWithoutController * TICK_MS > sessionLeftMs;
     this.#ticksSinceDoubt = hasCause ? 0 : this.#ticksSinceDoubt + 1;
   }
 

@@ -10,6 +10,7 @@ import { allWell } from "../broker-health.ts";
 import { supports } from "../features.ts";
 import type { BrokerRegistration, MetadataImage } from "../image.ts";
 import { noPins, pinRecords } from "../leader-pins.ts";
+import { machinesIn } from "../machines.ts";
 import { type MetadataRecord, record } from "../records/record.ts";
 import type { HeartbeatRequest, HeartbeatResponse } from "./heartbeat-message.ts";
 import { hasInIsr, leaderlessWithReplicaOn, leaderUpdates, leadsAny, type PartitionFilter } from "./leader-updates.ts";
@@ -66,15 +67,16 @@ export function* heartbeat(
 }
 
 function compareClocks(
-  { heartbeats: { clocks }, nodeId }: ControllerState,
+  { heartbeats: { clocks }, nodeId, image }: ControllerState,
   request: HeartbeatRequest,
   nowMs: number,
   ticksMs: number,
 ): Pick<HeartbeatResponse, "clusterTime"> {
   if (request.nowMs === undefined) return {};
-  clocks.read(request.brokerId, request.nowMs, ticksMs);
-  clocks.read(nodeId, nowMs, ticksMs);
-  const clusterTime = clocks.clusterTime(ticksMs);
+  const machineOf = machinesIn(image);
+  clocks.read(request.brokerId, request.nowMs, ticksMs, machineOf);
+  clocks.read(nodeId, nowMs, ticksMs, machineOf);
+  const clusterTime = clocks.clusterTime(ticksMs, machineOf);
   return clusterTime === null ? {} : { clusterTime };
 }
 

@@ -12,8 +12,15 @@ import { stepAside } from "./step-aside.ts";
 
 const topicId = directoryOf(7, 7);
 
-function cluster({ size = 3, isr = [3, 1, 2], minInsync = 1, ofBrokers = 1, hasLongTimeouts = false } = {}) {
-  const brokers = clusterImage(Array.from({ length: size }, (_, n) => ({ id: n + 1 })));
+function cluster({
+  size = 3,
+  further = [],
+  isr = [3, 1, 2],
+  minInsync = 1,
+  ofBrokers = 1,
+  hasLongTimeouts = false,
+} = {}) {
+  const brokers = clusterImage([...Array.from({ length: size }, (_, n) => n + 1), ...further].map((id) => ({ id })));
   const topic = [record("TopicRecord", { name: "t", topicId }), newPartition(brokers, topicId, 0, [3, 1, 2], isr)];
   const setting = { resourceType: configResourceTypes.broker, name: "min.insync.replicas", value: String(ofBrokers) };
   const ownSettings = ["1", "2"].map((resourceName) => record("ConfigRecord", { ...setting, resourceName }));
@@ -90,4 +97,11 @@ test("a single report starts no hold-off, and one about an unregistered broker i
   const { report, image } = cluster();
   report(1, { 3: "silent", 9: "silent" });
   expect(healthOf(image(), 3)).toBe(allWell);
+});
+
+test("the nodes of a machine have one vote", () => {
+  const { report, image } = cluster({ further: [1001, 2001] });
+  for (const id of [1, 1001, 2001]) report(id, { 3: "silent" });
+  expect(healthOf(image(), 3).node).toBeUndefined();
+  expect(report(2, { 3: "silent" })).toEqual([1, 2]);
 });

@@ -1,6 +1,8 @@
-/** Decides from the brokers' reports whether one of them is silent or slow (ADR 46). No broker decides that alone. */
+/** Decides from the brokers' reports whether one of them is silent or slow (ADR 46). No machine decides that alone. */
+
 import { healthOf, healthRecordsIn, isNodeFault, type NodeState } from "../broker-health.ts";
 import type { BrokerRegistration } from "../image.ts";
+import { countIndependent } from "../machines.ts";
 import { type ControllerState, isActive } from "./state.ts";
 
 /** A report is repeated every half second. The sender of an older one may have failed itself. */
@@ -33,7 +35,8 @@ function verdictOn(state: ControllerState, broker: BrokerRegistration, reporterI
   const nowMs = reports.of(reporterId)?.receivedMs ?? 0;
   const opinion = (by: number, about: number): NodeState | undefined => reports.of(by)?.health.peers?.[about];
   const others = [...image.brokers.keys()].filter((id) => id !== broker.id && isActive(image, id));
-  const isMajority = (ids: readonly number[]): boolean => 2 * ids.length > others.length;
+  const machines = (ids: readonly number[]): number => countIndependent(image, ids);
+  const isMajority = (ids: readonly number[]): boolean => 2 * machines(ids) > machines(others);
   const accusers = others.filter((id) => {
     const found = opinion(id, broker.id);
     // This controller runs, so a report of its own silence has waited in a socket during a pause.
@@ -44,7 +47,7 @@ function verdictOn(state: ControllerState, broker: BrokerRegistration, reporterI
   const witnesses = accusers.filter(
     (id) => !isNodeFault(healthOf(image, id).node) && !accusers.some((by) => isNodeFault(opinion(by, id))),
   );
-  if (witnesses.length >= 2 && isMajority(witnesses)) {
+  if (machines(witnesses) >= 2 && isMajority(witnesses)) {
     const isSilent = witnesses.every((id) => opinion(id, broker.id) === "silent");
     return { broker, node: isSilent ? "silent" : "slow", witnesses };
   }

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
+import { clusterImage, controllerState } from "../testing/controller-fixture.ts";
 import { testRandom } from "../testing/random-records.ts";
-import { placeReplicas, type UsableBroker } from "./placement.ts";
+import { placeReplicas, type UsableBroker, usableBrokers } from "./placement.ts";
 
 function brokers(count: number, racks: number): UsableBroker[] {
   return Array.from({ length: count }, (_, id) => ({
@@ -61,7 +62,7 @@ test.each([
   [6, 2, 0, 3],
   [8, 2, 0, 4],
 ])("%d brokers on %d hosts and %d racks, factor %d: no host has more than its share", (count, hosts, racks, factor) => {
-  const all = brokers(count, racks).map((broker) => ({ ...broker, host: `host-${broker.id % hosts}` }));
+  const all = brokers(count, racks).map((broker) => ({ ...broker, machine: broker.id % hosts }));
   for (const replicas of placeReplicas(all, 200, factor, testRandom(5))) {
     expect(new Set(replicas).size).toBe(factor);
     const onHosts = [...Map.groupBy(replicas, (id) => id % hosts).values()].map(({ length }) => length);
@@ -86,7 +87,7 @@ test("the partitions of one leader have different followers, which share its loa
 
 test("separating hosts keeps the leaders, avoids fenced brokers, and spreads the followers", () => {
   const plain = brokers(7, 0).map((broker) => ({ ...broker, fenced: broker.id === 0 }));
-  const onHosts = plain.map((broker) => ({ ...broker, host: `host-${broker.id % 2}` }));
+  const onHosts = plain.map((broker) => ({ ...broker, machine: broker.id % 2 }));
   const [before, placed] = [plain, onHosts].map((all) => placeReplicas(all, 120, 2, testRandom(5)));
   expect(placed.map(([leader]) => leader)).toEqual(before.map(([leader]) => leader));
   const [onFenced, ...counts] = plain.map(({ id }) => placed.filter((replicas) => replicas.includes(id)).length);
@@ -108,7 +109,7 @@ test.each([
 ])("%d machines with %d nodes each: replicas are on three machines in one lane, and even", (machines, nodes) => {
   const all = Array.from({ length: machines * nodes }, (_, n) => {
     const id = (n % machines) + 1_000 * Math.floor(n / machines);
-    return { id, host: `h${n % machines}`, rack: null, fenced: false };
+    return { id, machine: n % machines, rack: null, fenced: false };
   });
   for (let seed = 1; seed <= 20; seed++) {
     const placed = placeReplicas(all, all.length * 10, 3, testRandom(seed));
@@ -121,7 +122,7 @@ test.each([
 });
 
 test("machines on one loopback address get one replica each", () => {
-  const brokers = [1, 2, 3, 1001].map((id) => ({ id, rack: null, fenced: false, host: "127.0.0.1" }));
+  const brokers = usableBrokers(controllerState(clusterImage([1, 2, 3, 1001].map((id) => ({ id })))));
   for (const replicas of placeReplicas(brokers, 12, 3, { below: () => 0 }))
     expect(replicas.map((id) => id % 1_000).sort()).toEqual([1, 2, 3]);
 });

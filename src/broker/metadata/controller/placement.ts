@@ -1,13 +1,14 @@
 /**
  * Places the replicas of new partitions. It stripes over racks, and over the brokers in each rack, from random starting
  * points, so that leaders and replicas spread evenly. Unfenced brokers are preferred, and a partition's first replica
- * is always unfenced. As Kafka's StripedReplicaPlacer, which then leaves replicas that share a host; here they are
+ * is always unfenced. As Kafka's StripedReplicaPlacer, which then leaves replicas that share a machine; here they are
  * separated, and kept in their leader's lane.
  */
 import type { Random as AnyRandom } from "../../../../base/ports.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
-import { hasEqualLanes, lanesOf, withMachineHosts } from "../../../common/config/machines.ts";
-import type { BrokerRegistration, MetadataImage } from "../image.ts";
+import { byMachine, hasEqualLanes, lanesOf } from "../../../common/config/machines.ts";
+import type { MetadataImage } from "../image.ts";
+import { machinesIn } from "../machines.ts";
 import { type ControllerState, hasUncordonedDirectory } from "./state.ts";
 
 type Random = Pick<AnyRandom, "below">;
@@ -16,13 +17,7 @@ export interface UsableBroker {
   readonly id: number;
   readonly rack: string | null;
   readonly fenced: boolean;
-  /** Equal for the brokers of one machine. */
-  readonly host?: string;
-}
-
-/** Brokers that advertise the same host names run on one machine. */
-export function hostOf({ endpoints }: BrokerRegistration): string {
-  return [...new Set(Array.from(endpoints.values(), ({ host }) => host.toLowerCase()))].sort().join(",");
+  readonly machine?: number;
 }
 
 /** Registered, not in controlled shutdown, and with a log directory that takes new replicas. */
@@ -34,7 +29,7 @@ export function usableBrokers({ image, heartbeats }: Pick<ControllerState, "imag
 function* registeredBrokers(image: MetadataImage): Generator<UsableBroker> {
   for (const broker of image.brokers.values()) {
     const { id, rack, fenced } = broker;
-    if (hasUncordonedDirectory(broker)) yield { id, rack, fenced, host: hostOf(broker) };
+    if (hasUncordonedDirectory(broker)) yield { id, rack, fenced, machine: machinesIn(image)(id) };
   }
 }
 
@@ -61,45 +56,44 @@ export function placeReplicas(
   }
   const racks = new Racks(brokers, unfenced, random);
   const placed = Array.from({ length: partitions }, () => racks.place(replicationFactor));
-  const hosted = withMachineHosts(brokers);
-  const hosts = new Set(hosted.map(({ id, host }) => host ?? id)).size;
-  return hosts === 1 || hosts === brokers.length ? placed : inLanes(separateHosts(placed, hosted), hosted);
+  const machines = byMachine(brokers).length;
+  return machines === 1 || machines === brokers.length ? placed : inLanes(separateMachines(placed, brokers), brokers);
 }
 
-/** Moves each follower to the broker of its host that is in the leader's lane, so that fewer pairs of brokers talk. */
+/** Moves each follower to its machine's broker in the leader's lane, so that fewer pairs of brokers talk. */
 function inLanes(placed: number[][], brokers: readonly UsableBroker[]): number[][] {
   const unfenced = brokers.filter(({ fenced }) => !fenced);
   if (!hasEqualLanes(unfenced)) return placed;
   const [lanes, byId] = [lanesOf(unfenced), new Map(brokers.map((broker) => [broker.id, broker]))];
-  const byPlace = new Map(unfenced.map((broker) => [`${broker.host} ${lanes.get(broker.id)}`, broker]));
+  const byPlace = new Map(unfenced.map((broker) => [`${broker.machine} ${lanes.get(broker.id)}`, broker]));
   for (const replicas of placed) {
     const lane = lanes.get(replicas[0] as number);
     for (const [at, id] of replicas.entries()) {
-      const { host, rack } = byId.get(id) as UsableBroker;
-      const better = byPlace.get(`${host} ${lane}`);
+      const { machine, rack } = byId.get(id) as UsableBroker;
+      const better = byPlace.get(`${machine} ${lane}`);
       if (better !== undefined && better.rack === rack && !replicas.includes(better.id)) replicas[at] = better.id;
     }
   }
   return placed;
 }
 
-/** Replaces each follower that shares a host with another replica, if some host has fewer replicas of the partition. */
-function separateHosts(placed: readonly number[][], brokers: readonly UsableBroker[]): number[][] {
+/** Replaces each follower that shares a machine with another replica, if some machine has fewer of the replicas. */
+function separateMachines(placed: readonly number[][], brokers: readonly UsableBroker[]): number[][] {
   const byId = new Map(brokers.map((broker) => [broker.id, { ...broker, replicas: 0 }]));
   const assignments = placed.map((ids) => ids.flatMap((id) => byId.get(id) ?? []));
   for (const broker of assignments.flat()) broker.replicas++;
   for (const replicas of assignments) {
     for (const [index, current] of replicas.entries()) {
       const others = replicas.filter((each) => each !== current);
-      const sharing = (key: "host" | "rack", broker: UsableBroker): number =>
+      const sharing = (key: "machine" | "rack", broker: UsableBroker): number =>
         others.filter((each) => each[key] === broker[key]).length;
-      const shared = sharing("host", current);
+      const shared = sharing("machine", current);
       if (index === 0 || shared === 0) continue;
       const [better] = [...byId.values()]
-        .filter((each) => !replicas.includes(each) && sharing("host", each) < shared)
+        .filter((each) => !replicas.includes(each) && sharing("machine", each) < shared)
         .sort(
           (a, b) =>
-            sharing("host", a) - sharing("host", b) ||
+            sharing("machine", a) - sharing("machine", b) ||
             sharing("rack", a) - sharing("rack", b) ||
             Number(a.fenced) - Number(b.fenced) ||
             a.replicas - b.replicas,

@@ -4,21 +4,23 @@
  * fencing could make too, so the rules that keep committed records safe are the same. The leader of a pinned
  * partition stays, because it may have acknowledged records that are not committed (ADR 81).
  */
+
 import { SMALL_COUNT, type Steps } from "../../../../base/slices.ts";
 import { applyRecords } from "../apply.ts";
 import {
   allWell,
   type BrokerHealth,
   directoryAmong,
-  earlyIsrMin,
   healthOf,
   healthRecords,
   isDiskFault,
   isNodeFault,
   replicaState,
+  sufficesAfterEarlyLeave,
 } from "../broker-health.ts";
 import { type BrokerRegistration, NO_LEADER } from "../image.ts";
 import { isPinned } from "../leader-pins.ts";
+import { countIndependent } from "../machines.ts";
 import type { MetadataRecord } from "../records/record.ts";
 import type { HealthReports, ReportedFault } from "./health-reports.ts";
 import { eachPartition } from "./leader-updates.ts";
@@ -56,7 +58,7 @@ function* forFaultsOfPeers(state: ControllerState, reporterId: number): Steps<Me
     const healthy = isr.filter(
       (id) => canWrite(base, heartbeats.reports, id) && leaving.every(({ witnesses }) => witnesses.includes(id)),
     );
-    if (healthy.length < earlyIsrMin(neededInSync(base))) return false;
+    if (!sufficesAfterEarlyLeave(image, healthy, neededInSync(base))) return false;
     const acceptable = (id: number): boolean => healthy.includes(id) || (id === partition.leader && isr.includes(id));
     const changed = partitionChange({ ...base, isr, acceptable });
     if (changed !== null) records.push(changed);
@@ -165,9 +167,11 @@ function withoutLeader(base: PartitionChange, reports: HealthReports): Partition
   const followers = partition.isr.filter((id) => id !== leader);
   // The replicas that are cut off must be enough to commit among themselves, or their leader would be no better.
   if (!followers.every(isCutOff) || replicas.filter(isCutOff).length < minInsync) return null;
-  const suspicions = (id: number): number => reports.suspecting(id).filter((each) => isActive(image, each)).length;
+  const machines = (ids: readonly number[]): number => countIndependent(image, ids);
+  const suspicions = (id: number): number => machines(reports.suspecting(id).filter((each) => isActive(image, each)));
   const isLessSuspect = (id: number): boolean =>
-    suspicions(id) < suspicions(leader) && (reports.of(id)?.unreachable.size ?? 0) <= suspicions(leader);
+    suspicions(id) < suspicions(leader) &&
+    machines([...(reports.of(id)?.unreachable.keys() ?? [])]) <= suspicions(leader);
   // If the leader has already shrunk the ISR to itself, the eligible leader replicas have all committed records.
   const successors = (followers.length > 0 ? followers : elr).filter(
     (id) => isCutOff(id) && canWrite(base, reports, id) && isLessSuspect(id),

@@ -2,6 +2,7 @@
  * What Odradek stores in Apache Kafka's metadata records beyond their meaning there. Only tools load this file. The
  * records' own tagged fields are in protocol/own/tags.ts.
  */
+
 import { EXCEPT_INTERNAL } from "../../../../protocol/acl-presets.ts";
 import type { Extension, StoredExtension } from "../../../../protocol/own/extension.ts";
 import { GROUP_PREFIX } from "../../../../protocol/principals.ts";
@@ -19,6 +20,7 @@ import type { topicRows } from "../../config/rows/topic.ts";
 import { type TopicConfigName, topicConfigs } from "../../config/table.ts";
 import { GROUPS_FEATURE } from "../acl-groups.ts";
 import { FSYNCS, LISTS_READERS, REPORTS_LOG_ENDS, STATIC_MIN_INSYNC } from "../candidates.ts";
+import { MACHINE_FEATURE_PREFIX } from "../machines.ts";
 import { MIRROR_SOURCE_PREFIX } from "../state-topics.ts";
 import { IGNORES_CASE_FEATURE } from "../topic-names.ts";
 import { CANARY_SETTING, SETTING_COPY_PREFIX } from "./setting-copies.ts";
@@ -103,6 +105,8 @@ export const ownMetadata: readonly OwnMetadata[] = [
     purpose: "Its highest level says whether the broker fsyncs before it acknowledges." },
   { name: STATIC_MIN_INSYNC, since: "0.8", ...feature,
     purpose: "Its highest level is `min.insync.replicas` of the broker's file." },
+  { name: `${MACHINE_FEATURE_PREFIX}*`, since: "1.0", ...feature,
+    purpose: "The rest of its name is the node's machine." },
   { name: IGNORES_CASE_FEATURE, since: "0.8", ...feature,
     purpose: "The file names of one of the broker's log directories ignore case." },
   { name: `${GROUP_PREFIX}*`, kind: "ACL", since: "0.4", fate: "kept", earlier,

@@ -22,7 +22,7 @@ export const recover: Tool = tool({
     ...repairOptions,
     "keep-replicas": {
       value: "id,...",
-      help: "Other controllers that are brokers too, and whose partitions have survived. They stay in the ISRs.",
+      help: "Brokers whose partitions have survived. They stay in the ISRs, with the further nodes of their machines.",
     },
     compare: {
       value: "directory,...",
@@ -35,8 +35,11 @@ export const recover: Tool = tool({
     const kept = nodeIds(options["keep-replicas"]);
     await whileLocked(context, config, async () => {
       const plan = readingFiles(() => planRecovery(ports, config, kept));
-      const unknown = kept.find((id) => !plan.otherVoters.some((voter) => voter.id === id));
-      if (unknown !== undefined) throw new ToolError(`--keep-replicas names ${unknown}, which is not another voter.`);
+      const unknown = kept.find(
+        (id) => ![...plan.stored.image.brokers.values(), ...plan.otherVoters].some((node) => node.id === id),
+      );
+      if (unknown !== undefined)
+        throw new ToolError(`--keep-replicas names ${unknown}, which is neither a broker nor another voter.`);
       context.print(planLines(plan).join("\n"));
       for (const directory of options.compare?.split(",") ?? []) compare(context, plan, context.path(directory));
       if (!options.execute) return context.print(PLAN_ONLY);

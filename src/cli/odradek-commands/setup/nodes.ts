@@ -3,7 +3,7 @@ import { ListenError } from "../../../../base/ports.ts";
 import { counted } from "../../../../base/text.ts";
 import type { StaticConfig } from "../../../broker/config/static-config.ts";
 import { formatAddress } from "../../../client/errors.ts";
-import { idsOfMachine, indexBeside, machineCount, NODES_SETTING, nodeIdAt } from "../../../common/config/machines.ts";
+import { byMachine, idsOfMember, indexBeside, NODES_SETTING, nodeIdAt } from "../../../common/config/machines.ts";
 import { Rejected } from "../../../services/balancer/cluster/access.ts";
 import { describeOnBrokers } from "../../../services/balancer/cluster/client-access.ts";
 import { onlineDirectories } from "../../../services/balancer/cluster/sizes.ts";
@@ -155,12 +155,12 @@ async function checkGrowth({ client, context, config, count }: NodeChange, befor
 async function restart(change: NodeChange): Promise<void> {
   const { execution, context, config, file, count } = change;
   const brokers = await execution.access.brokers();
-  const ids = idsOfMachine(
+  const ids = idsOfMember(
     config.nodeId,
     brokers.map(({ id }) => id),
   );
   // An only machine is never safe to stop. Its clients retry meanwhile.
-  if (machineCount(brokers) > 1 && !change.isForced) {
+  if (byMachine(brokers).length > 1 && !change.isForced) {
     context.print("Waiting until this machine is safe to stop. With --force, it is restarted at once.");
     if (!(await checkStop(change, ids)).isSafe) throw new Rejected("Stopped waiting. Run this command again.");
   }

@@ -13,6 +13,8 @@ export interface BrokerState {
   readonly id: number;
   readonly rack: string | null;
   readonly host: string;
+  /** See `MachineOf`. */
+  readonly machine: number;
   /** Registered and not fenced. */
   readonly isLive: boolean;
   /** All its log directories are cordoned. Missing where only DescribeLogDirs tells. */

@@ -1,6 +1,8 @@
 /** A cluster as a Kafka client sees it. It works with Apache Kafka too. */
+
 import { configResourceTypes } from "../../../../protocol/config-resources.ts";
 import { code } from "../../../../protocol/errors.ts";
+import { DescribeCluster } from "../../../../protocol/generated/describe-cluster.ts";
 import { DescribeConfigs, type DescribeConfigsResult } from "../../../../protocol/generated/describe-configs.ts";
 import { DescribeLogDirs } from "../../../../protocol/generated/describe-log-dirs.ts";
 import { askAny, askController, describeCluster } from "../../../client/admin/cluster.ts";
@@ -9,6 +11,7 @@ import { listReassignments } from "../../../client/admin/replicas.ts";
 import type { Client } from "../../../client/client.ts";
 import { check, nullIfUnsupported } from "../../../client/errors.ts";
 import { byTopic, partitionName } from "../../../client/topic-partitions.ts";
+import { machinesOf } from "../../../common/config/machines.ts";
 import type { BrokerState, ClusterAccess, Configs, PartitionState } from "./access.ts";
 import { CORDONED } from "./configs.ts";
 
@@ -54,13 +57,14 @@ export function clientAccess(client: Client): ClusterAccess {
 /** Before Kafka 4.0, DescribeCluster lists no fenced brokers. */
 async function brokers(client: Client): Promise<BrokerState[]> {
   const live = await describeCluster(client); // also refreshes the client's addresses
-  const all = await describeCluster(client, true).catch(nullIfUnsupported);
-  return (all ?? live).nodes.map(({ nodeId, rack, host, isFenced }) => ({
-    id: nodeId,
-    rack: rack ?? null,
-    host,
-    isLive: isFenced !== true,
-  }));
+  const request = { includeClusterAuthorizedOperations: false, endpointType: 1, includeFencedBrokers: true };
+  const all = await askAny(client, DescribeCluster, { ...request, wantsMachines: true }).catch(nullIfUnsupported);
+  if (all !== null) check(all);
+  const listed = all?.brokers ?? live.nodes.map((node) => ({ ...node, brokerId: node.nodeId, isFenced: false }));
+  const machineOf = machinesOf(listed.map(({ brokerId: id, host }) => ({ id, hosts: [host] })));
+  return listed.map(({ brokerId: id, rack, host, isFenced }, at) => {
+    return { id, rack: rack ?? null, host, machine: all?.machines?.[at] ?? machineOf(id), isLive: !isFenced };
+  });
 }
 
 /** The reassignments are read first: one that completes in between then counts as running, and not as lost. */

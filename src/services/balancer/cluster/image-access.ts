@@ -9,9 +9,9 @@ import {
 } from "../../../../protocol/generated/describe-log-dirs.ts";
 import type { LiveConfig } from "../../../broker/config/live.ts";
 import { configRules } from "../../../broker/metadata/controller/config-rules.ts";
-import { hostOf } from "../../../broker/metadata/controller/placement.ts";
 import { hasUncordonedDirectory } from "../../../broker/metadata/controller/state.ts";
 import { configOf, type MetadataImage, partitionOf, type TopicImage } from "../../../broker/metadata/image.ts";
+import { machinesIn } from "../../../broker/metadata/machines.ts";
 import { check } from "../../../client/errors.ts";
 import { byTopic } from "../../../client/topic-partitions.ts";
 import { type ClusterAccess, type Configs, isReassigning, type PartitionState } from "./access.ts";
@@ -49,7 +49,8 @@ export function imageAccess({ clock, random, config, image, send, sendToBroker }
       [...image().brokers.values()].map((broker) => ({
         id: broker.id,
         rack: broker.rack,
-        host: hostOf(broker),
+        host: [...new Set(Array.from(broker.endpoints.values(), ({ host }) => host))].sort().join(","),
+        machine: machinesIn(image())(broker.id),
         isLive: !broker.fenced && !broker.inControlledShutdown,
         isCordoned: !hasUncordonedDirectory(broker),
       })),

@@ -1,8 +1,8 @@
 /** With `odradek.balancer.growth.enable`, the active controller grows the internal topics and the defaults. */
 import { GROWTH_SETTING } from "../../../broker/config/replication-defaults.ts";
-import { hostOf } from "../../../broker/metadata/controller/placement.ts";
+import { machinesIn } from "../../../broker/metadata/machines.ts";
 import { isStateTopic } from "../../../broker/metadata/state-topics.ts";
-import { machineCount } from "../../../common/config/machines.ts";
+import { byMachine } from "../../../common/config/machines.ts";
 import type { AutomaticOptions, Proposal } from "../automatic.ts";
 import { Rejected } from "../cluster/access.ts";
 import { planFor } from "../job.ts";
@@ -35,8 +35,8 @@ export class InternalTopicGrowth {
   get awaitsBrokers(): boolean {
     const { config, image } = this.#options;
     if (!config.get(GROWTH_SETTING)) return false;
-    const brokers = Array.from(image().brokers.values(), (each) => ({ id: each.id, host: hostOf(each) }));
-    return brokers.length < 2 || machineCount(brokers) === 2;
+    const ids = [...image().brokers.keys()];
+    return ids.length < 2 || new Set(ids.map(machinesIn(image()))).size === 2;
   }
 
   /** After a user has cancelled a job. */
@@ -55,7 +55,7 @@ export class InternalTopicGrowth {
     const watched = [current.topicsByName, current.configs];
     if (watched.every((part, index) => part === this.#settled[index])) return null;
     const usable = (await access.brokers()).filter(({ isLive, isCordoned }) => isLive && !isCordoned);
-    if (machineCount(usable) < GROWN_FACTOR) return null;
+    if (byMachine(usable).length < GROWN_FACTOR) return null;
 
     this.#nextCheckMs = nowMs + RETRY_MS;
     const names = [...current.topicsByName.keys()].filter((topic) => isStateTopic(current, topic));

@@ -171,6 +171,6 @@ function isRackClosed(holdings: Holdings, from: Node, to: Node): boolean {
   return heldBy(holdings, from).every(
     ({ replicas }) =>
       replicas.some((node) => node !== from && node.rack === to.rack) &&
-      !replicas.some((node) => node !== from && (node.rack === from.rack || node.host === from.host)),
+      !replicas.some((node) => node !== from && (node.rack === from.rack || node.machine === from.machine)),
   );
 }

@@ -1,6 +1,6 @@
 /** The planner's working copy of a cluster: where each replica is, with the counts that every phase reads. */
 import type { Steps } from "../../../../base/slices.ts";
-import { hasEqualLanes, lanesOf, withMachineHosts } from "../../../common/config/machines.ts";
+import { hasEqualLanes, lanesOf } from "../../../common/config/machines.ts";
 import { type BrokerState, isReassigning, type PartitionState, targetOf } from "../cluster/access.ts";
 import type { MoveReason } from "../results.ts";
 
@@ -47,11 +47,11 @@ export interface Node {
   readonly broker: PlanBroker;
   /** Indexes of the distinct names, which compare faster. */
   readonly rack: number;
-  readonly host: number;
+  readonly machine: number;
   /** See `lanesOf`. */
   readonly lane: number;
   readonly disk: { readonly totalBytes: number; usedBytes: number } | null;
-  /** False if only a replica names it. Its rack and host are then unknown. */
+  /** False if only a replica names it. Its rack and machine are then unknown. */
   readonly isRegistered: boolean;
   readonly isLeaving: boolean;
   /** It can take replicas: live, not cordoned and not leaving. */
@@ -129,7 +129,7 @@ export class Tally {
   }
 }
 
-/** Two replicas on one host outweigh any number in one rack. */
+/** Two replicas on one machine outweigh any number in one rack. */
 export const SHARED_HOST = 1_000;
 /** A disk takes optional moves up to this far below the limit, so that it does not have to give them back. */
 export const DISK_MARGIN_PERCENT = 5;
@@ -142,7 +142,7 @@ export function overlap(replicas: readonly Node[], node: Node, without: Node | n
   let cost = 0;
   for (const other of replicas) {
     if (other === without) continue;
-    if (other.host === node.host) cost += SHARED_HOST;
+    if (other.machine === node.machine) cost += SHARED_HOST;
     if (other.rack === node.rack) cost++;
   }
   return cost;
@@ -156,9 +156,9 @@ export function outsideLane(replicas: readonly Node[], { lane }: Node): number {
 }
 
 export class Layout {
-  /** Whether some host has several brokers. */
+  /** Whether some machine has several brokers. */
   readonly hasLanes: boolean;
-  /** Whether the hosts have equal numbers of open brokers. */
+  /** Whether the machines have equal numbers of open brokers. */
   readonly hasEqualLanes: boolean;
   readonly options: PlanOptions;
   /** By id. Includes brokers that are only named by a replica. */
@@ -176,7 +176,8 @@ export class Layout {
     const brokers = new Map(snapshot.brokers.map((broker) => [broker.id, broker]));
     for (const { replicas } of snapshot.partitions) {
       for (const id of replicas) {
-        if (!brokers.has(id)) brokers.set(id, { id, rack: null, host: `unknown ${id}`, isLive: false, disk: null });
+        if (!brokers.has(id))
+          brokers.set(id, { id, rack: null, host: "unknown", machine: id, isLive: false, disk: null });
       }
       yield;
     }
@@ -277,9 +278,7 @@ export class Layout {
 
 function nodesOf(brokers: readonly PlanBroker[], snapshot: Snapshot, { evacuate }: PlanOptions): Node[] {
   const racks = brokers.map(({ rack }) => rack);
-  const hosted = [...withMachineHosts(snapshot.brokers), ...brokers.filter((each) => !snapshot.brokers.includes(each))];
-  const hosts = new Map(hosted.map(({ id, host }) => [id, hosted.findIndex((each) => each.host === host)]));
-  const lanes = lanesOf(hosted);
+  const lanes = lanesOf(brokers);
   const disks = new Map(brokers.flatMap(({ disk }) => (disk === null ? [] : [[disk.id, { ...disk }] as const])));
   return brokers
     .toSorted((a, b) => a.id - b.id)
@@ -290,7 +289,7 @@ function nodesOf(brokers: readonly PlanBroker[], snapshot: Snapshot, { evacuate 
         index,
         broker,
         rack: racks.indexOf(broker.rack),
-        host: hosts.get(broker.id) as number,
+        machine: broker.machine,
         lane: lanes.get(broker.id) as number,
         disk: disks.get(broker.disk?.id ?? -1) ?? null,
         isRegistered: snapshot.brokers.includes(broker),

@@ -48,7 +48,7 @@ test("a plan keeps the factor and every limit, and the plan for its result is em
     const [count, racks, perHost] = [2 + random.below(10), 1 + random.below(4), 1 + random.below(2)];
     const host = (id) => Math.floor(id / perHost);
     const empty = brokersOf(count, (id) => ({
-      host: `h${host(id)}`,
+      machine: host(id),
       rack: `r${host(id) % racks}`,
       isCordoned: random.below(12) === 0,
     }));
@@ -67,13 +67,13 @@ test("a plan keeps the factor and every limit, and the plan for its result is em
     for (const { from, to } of first.moves) {
       expect(new Set(to).size).toBe(from.length);
       expect(to.filter((id) => brokers[id - 1].isCordoned)).toEqual([]);
-      for (const key of ["rack", "host"]) expect(distinct(to, key)).toBeGreaterThanOrEqual(distinct(from, key));
+      for (const key of ["rack", "machine"]) expect(distinct(to, key)).toBeGreaterThanOrEqual(distinct(from, key));
     }
     const after = applied({ brokers, partitions }, first);
     const open = brokers.filter(({ isCordoned }) => !isCordoned).map(({ id }) => id);
     for (const { replicas } of seed % 3 === 0 ? [] : after.partitions) {
       if (!replicas.every((id) => open.includes(id))) continue;
-      for (const key of ["rack", "host"]) {
+      for (const key of ["rack", "machine"]) {
         expect(distinct(replicas, key), `seed ${seed}`).toBe(Math.min(replicas.length, distinct(open, key)));
       }
     }
@@ -215,7 +215,7 @@ test("machines that get more nodes, and give them up again, keep their partition
   const inLane = ({ partitions }) => partitions.filter(({ replicas }) => new Set(replicas.map(laneOf)).size === 1);
   for (const seed of seeds(40)) {
     const random = testRandom(seed);
-    const brokers = brokersOf(3 * (2 + (seed % 3)), (id) => ({ host: `h${hostOf(id)}` }));
+    const brokers = brokersOf(3 * (2 + (seed % 3)), (id) => ({ machine: hostOf(id) }));
     const topics = seeds(4).map((n) => topicOn(brokers.slice(0, 3), `t${n}`, [4 + random.below(40), 3], random));
     const before = { brokers, partitions: topics.flat() };
     const grown = applied(before, plan(before));
@@ -229,24 +229,17 @@ test("machines that get more nodes, and give them up again, keep their partition
 });
 
 test("a drain spreads the replicas over all nodes of a machine that has more than the others", () => {
-  const brokers = brokersOf(7, (id) => ({ host: `h${Math.min(id, 4)}` }));
+  const brokers = brokersOf(7, (id) => ({ machine: Math.min(id, 4) }));
   const before = { brokers, partitions: topicOn(brokers.slice(0, 3), "t", [40, 3], testRandom(1)) };
   expect(plan(before, drain(3)).brokers.map(({ after }) => after.replicas)).toEqual([40, 40, 0, 10, 10, 10, 10]);
 });
 
 test("a drain that would put two replicas on one machine moves nothing", () => {
-  const brokers = brokersOf(6, (id) => ({ host: `h${(id - 1) % 3}` }));
+  const brokers = brokersOf(6, (id) => ({ machine: (id - 1) % 3 }));
   const before = { brokers, partitions: topicOn(brokers.slice(0, 3), "t", [4, 3], testRandom(1)) };
   expect(plan(before, drain(3, 6))).toMatchObject({
     moves: [],
     problems: ["Topic t has 3 replicas, and two would share a machine. Add a machine first."],
   });
   expect(plan(before, drain(3)).moves).toHaveLength(4);
-});
-
-test("machines on one loopback address get one replica each, as status expects", () => {
-  const brokers = brokersOf(4, () => ({ host: "127.0.0.1" })).map((each, at) => ({ ...each, id: [1, 1001, 2, 3][at] }));
-  const before = { brokers, partitions: topicOn(brokers.slice(0, 3), "t", [8, 3], testRandom(1)) };
-  for (const { replicas } of applied(before, plan(before)).partitions)
-    expect(replicas.map((id) => id % 1_000).sort()).toEqual([1, 2, 3]);
 });

@@ -40,7 +40,7 @@ export function memoryAccess(
   });
   const access: Partial<ClusterAccess> = {
     clock,
-    brokers: async () => brokers.map(({ id, rack, host, isLive }) => ({ id, rack, host, isLive })),
+    brokers: async () => brokers.map(({ id, rack, host, machine, isLive }) => ({ id, rack, host, machine, isLive })),
     async partitions(topics) {
       if (topics?.some((topic) => hidden.includes(topic))) throw new KafkaError("TOPIC_AUTHORIZATION_FAILED");
       return topics === null ? visible : visible.filter(({ topic }) => topics.includes(topic));

@@ -15,7 +15,7 @@ export function plan(snapshot: Snapshot, options: Partial<PlanOptions> = {}): Pl
 export function brokersOf(count: number, own: (id: number) => Partial<PlanBroker> = () => ({})): PlanBroker[] {
   return Array.from({ length: count }, (_, index) => {
     const id = index + 1;
-    return { id, rack: null, host: `host-${id}`, isLive: true, disk: null, ...own(id) };
+    return { id, rack: null, host: `host-${id}`, machine: id, isLive: true, disk: null, ...own(id) };
   });
 }
 

@@ -106,6 +106,7 @@ export class NodeReporter {
       release: version,
       uptimeMs: Math.round(clock.ticksMs() - startedMs),
       nowMs: clock.nowMs(),
+      heldJumpMs: services.clusterClock.heldJumpMs?.(),
       rack: config.get("broker.rack"),
       hasController: services.reachesController(),
       quorum: quorum.leaderId === nodeId ? progressOf(quorum) : undefined,

@@ -17,6 +17,7 @@ import { minInsyncOfBroker } from "../../../broker/metadata/candidates.ts";
 import { ownContext } from "../../../broker/metadata/controller/channel.ts";
 import { hasUncordonedDirectory } from "../../../broker/metadata/controller/state.ts";
 import { configOf, type MetadataImage } from "../../../broker/metadata/image.ts";
+import { machinesWithVoters } from "../../../broker/metadata/machines.ts";
 import { isBeingRestored } from "../../../broker/metadata/state-topics.ts";
 import { CLUSTER_METADATA, isInternalTopic, MIRROR_STATE } from "../../../broker/metadata/topic-names.ts";
 import type { MirrorResults } from "../../mirror/types.ts";
@@ -126,8 +127,7 @@ export class StatusService {
     const { connection, mayDescribe = () => true, seesSettings = true } = request;
     const voters = services.quorum().voters.map(({ id }) => id);
     const ids = sortedIds([nodeId, ...services.image().brokers.keys(), ...voters]);
-    const observers = [...services.image().controllers.keys()].filter((id) => !voters.includes(id));
-    const former = services.quorum().epoch >= SKIPPED_EPOCHS ? observers : [];
+    const former = formerVoters(services, voters);
     const seesPolicies = seesSettings && services.config.static.isBroker;
     const [outsiders, policyFindings, reports, mirrors = "their coordinator did not respond in time"] =
       await Promise.all([
@@ -138,11 +138,13 @@ export class StatusService {
       ]);
     const quorum = await quorumFacts(services, voters, reports, request.waitMs);
     const image = services.image();
+    const machineOf = machinesWithVoters(image, services.quorum().voters);
     const nodes = reports.map((each): NodeFacts => {
       const broker = image.brokers.get(each.id);
       return {
         ...each,
         host: hostOf(services, each.id),
+        machine: machineOf(each.id),
         isBroker: broker !== undefined,
         isController: voters.includes(each.id) || each.report?.faults?.hasNoVote === true,
         rack: broker?.rack ?? each.report?.rack ?? null,
@@ -234,6 +236,10 @@ export function hostOf(
   return (endpoints?.get(config.static.interBrokerListenerName) ?? ofVoter ?? [...(endpoints?.values() ?? [])][0])
     ?.host;
 }
+
+/** The controllers without a vote, if `controllers recover` has made this quorum. */
+const formerVoters = ({ image, quorum }: Services, voters: readonly number[]): number[] =>
+  quorum().epoch >= SKIPPED_EPOCHS ? [...image().controllers.keys()].filter((id) => !voters.includes(id)) : [];
 
 type NodeResponse = Pick<NodeFacts, "id" | "report" | "failure" | "clock">;
 

@@ -80,6 +80,8 @@ export interface DeliveryFailure {
 export interface NodeReport extends Omit<DescribeEventLoopResponse, "errorCode"> {
   readonly release?: string;
   readonly uptimeMs?: number;
+  /** How far the node's clock has jumped ahead, as far as retention does not follow it yet. */
+  readonly heldJumpMs?: number | undefined;
   /** A controller's registration has no rack. */
   readonly rack?: string | null;
   readonly hasController?: boolean;
@@ -120,6 +122,8 @@ export const FILES_CHECK = "its files";
 export interface NodeFacts {
   readonly id: number;
   readonly host?: string | undefined;
+  /** See `MachineOf`. A client sees addresses that a router may share, so it takes each node for a machine. */
+  readonly machine?: number | undefined;
   readonly isBroker: boolean;
   readonly isController: boolean;
   readonly rack: string | null;

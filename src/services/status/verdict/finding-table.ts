@@ -83,6 +83,8 @@ const nodes = {
     text: "A node has lost Odradek's own topic settings through Apache Kafka." },
   "clock": { severity: "problem", procedure: "recovery.md#correct-a-clock",
     text: "A node's clock is more than a minute off. `doctor` also compares it with its own machine." },
+  "clock-jump": { severity: "note", procedure: "recovery.md#correct-a-clock",
+    text: "The clock of the only machine has jumped ahead. Retention and expiry follow it after a day." },
   "event-loop-blocked": { severity: "note", procedure: "monitoring.md#event-loop", isDetail: true, check: "event-loop",
     text: "Some work has blocked a broker's event loop in the last 5 minutes." },
   "event-loop-busy": { severity: "note", procedure: "clusters.md#several-nodes-on-one-machine", check: "event-loop",

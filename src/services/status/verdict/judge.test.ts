@@ -315,7 +315,7 @@ test("a topic cannot grow before a drained broker takes replicas again", () => {
   ]);
 });
 
-const onHosts = (hosts) => [...hosts].map((host) => ({ host }));
+const onHosts = (hosts) => [...hosts].map((host) => ({ host, machine: hosts.indexOf(host) + 1 }));
 
 test.each([
   ["aaa", [1, 2, 3], [1, 2, 3], [], "All brokers run on one machine"],
@@ -343,10 +343,27 @@ test("replicas that share a machine because the third is cordoned need an undrai
 });
 
 test("after a recovery, the nodes beside a former voter are not to be started", () => {
-  const nodes = [{ host: "a" }, { host: "b", ...down }, { id: 1002, host: "b", ...down }];
+  const nodes = [{ host: "a" }, { host: "b", ...down }, { id: 1002, host: "b", machine: 2, ...down }];
   const progress = { leaderId: 1, currentVoters: [{ replicaId: 1, lastFetchTimestamp: NOW_MS }], observers: [] };
   const quorum = { hasLeader: true, voters: [1], progress, possiblyRecoveredWithout: [2] };
   const { fix } = verdictOf([], nodes, [1], { quorum }).findings.find(({ code }) => code === "node-down");
   expect(fix).toContain("Do not start a controller");
   expect(fix).not.toContain("1002");
+});
+
+test("the clock of a machine with three nodes is the one that is named", () => {
+  const nodes = onHosts("abcaa").map((node, n) => {
+    const aheadMs = node.host === "a" ? 600_000 : 0;
+    return { ...node, clock: { node: n + 1, leastMs: aheadMs, mostMs: aheadMs } };
+  });
+  expect(verdictOf([], nodes).findings.filter(({ code }) => code === "clock")).toMatchObject([
+    { message: expect.stringContaining("node 1 (a) is 10 min ahead") },
+  ]);
+});
+
+test.each([
+  [30 * 86_400_000, [{ code: "clock-jump", message: expect.stringContaining("has jumped 30 days ahead") }]],
+  [0, []],
+])("a jump of the only clock by %d ms", (heldJumpMs, findings) => {
+  expect(verdictOf([], [reporting({ heldJumpMs })], [1]).findings).toMatchObject(findings);
 });

@@ -7,7 +7,7 @@ import { majorityOf } from "../../balancer/cluster/quorum.ts";
 import { isrShortage } from "../../balancer/isr-shortage.ts";
 import { obstaclesAfterLoss } from "./client-rules.ts";
 import { include, lostWith, type PartitionSet, stoppedWith } from "./dependents.ts";
-import { type NodeFacts, reportsIn, type StatusFacts } from "./facts.ts";
+import { reportsIn, type StatusFacts } from "./facts.ts";
 import { nodesIn } from "./node-states.ts";
 
 export type FailureDomain = Pick<Loss, "nodes" | "rack">;
@@ -17,11 +17,6 @@ export function racksOf({ nodes }: StatusFacts): FailureDomain[] {
   const racks = Map.groupBy(nodes, ({ rack }) => rack);
   racks.delete(null);
   return racks.size < 2 ? [] : Array.from(racks, ([rack, members]) => ({ rack, nodes: members.map(({ id }) => id) }));
-}
-
-/** The nodes of each machine. A client sees addresses that a router may share, so it takes each node for a machine. */
-export function machinesOf({ nodes, judgedBy }: StatusFacts): NodeFacts[][] {
-  return judgedBy === null ? nodes.map((node) => [node]) : byMachine(nodes);
 }
 
 /** The voters that fetch the metadata log, or that know a new leader from which they have yet to fetch. */
@@ -46,7 +41,7 @@ function replicasInRepair(facts: StatusFacts): Map<string, { broker: number; par
 export function* lossesOf(facts: StatusFacts): Steps<Loss[]> {
   const absent = new Set(nodesIn(facts, "down", "fenced"));
   const alive = nodesIn(facts, "up", "fenced", "unreachable");
-  const machines = machinesOf(facts).map((own) => ({ nodes: own.map(({ id }) => id), rack: null }));
+  const machines = byMachine(facts.nodes).map((own) => ({ nodes: own.map(({ id }) => id), rack: null }));
   const running = machines.filter(({ nodes }) => nodes.some((id) => alive.includes(id)));
   const domains = [...running, ...racksOf(facts)].map((domain) => ({
     ...domain,

@@ -1,14 +1,14 @@
 /** Nodes that are down or fenced, the metadata quorum, and what could not be checked. */
 
 import { capitalized, listed } from "../../../../base/text.ts";
-import { explainClocksAmong } from "../../../broker/lifecycle/health/clocks.ts";
+import { explainClocksAmong, minutesText } from "../../../broker/lifecycle/health/clocks.ts";
 import { explainVoters } from "../../../broker/lifecycle/health/voters.ts";
-import { indexBeside } from "../../../common/config/machines.ts";
+import { byMachine, indexBeside } from "../../../common/config/machines.ts";
 import { majorityOf } from "../../balancer/cluster/quorum.ts";
 import { FILES_CHECK, reportsIn, type StatusFacts } from "./facts.ts";
 import { type Finding, procedureOf } from "./finding.ts";
 import { type FindingCode, NOT_AFFECTED } from "./finding-table.ts";
-import { machinesOf, workingVoters } from "./losses.ts";
+import { workingVoters } from "./losses.ts";
 import { downSinceMs, nodesIn } from "./node-states.ts";
 import { asPublic, nodesText, problemOf, sentence, sortedIds } from "./wording.ts";
 
@@ -31,7 +31,9 @@ export function nodeRules(facts: StatusFacts): Finding[] {
     .filter(({ code, nodes }) => code !== "voter-down" || !nodes?.some((id) => stopped.includes(id)))
     .map(asPublic);
   const symptoms = ofQuorum.filter(({ nodes }) => nodes?.some((id) => down.includes(id)));
-  const clocks = explainClocksAmong(facts.nodes.flatMap(({ clock }) => clock ?? []));
+  const clocks = explainClocksAmong(
+    byMachine(facts.nodes).flatMap((own) => own.find(({ clock }) => clock)?.clock ?? []),
+  );
   return [
     ...(stopped.length > 0 ? [stoppedFinding(stopped)] : []),
     ...(down.length > 0 ? [downFinding(facts, down, symptoms)] : []),
@@ -39,7 +41,17 @@ export function nodeRules(facts: StatusFacts): Finding[] {
     ...ofQuorum.filter((each) => !symptoms.includes(each)),
     ...neverCaughtUpFindings(facts, stopped),
     ...clocks.map(problemOf),
+    ...clockJumpFindings(facts),
   ].map(asPublic);
+}
+
+function clockJumpFindings({ nodes }: StatusFacts): Finding[] {
+  const jumped = nodes.filter(({ report }) => (report?.heldJumpMs ?? 0) > 0);
+  if (jumped.length === 0) return [];
+  const ids = jumped.map(({ id }) => id);
+  const distance = minutesText(Math.max(...jumped.map(({ report }) => report?.heldJumpMs ?? 0)));
+  const message = `The clock of ${nodesText(ids)} has jumped ${distance} ahead. Retention and expiry follow it one day after the jump, or after a restart.`;
+  return [{ code: "clock-jump", nodes: ids, message, fix: "If the clock is wrong, correct it before then." }];
 }
 
 /** The nodes that have left a stop notice, and have not returned. */
@@ -104,7 +116,7 @@ function adviceForDown(facts: StatusFacts, nodes: readonly number[]): Pick<Findi
 
 /** The id of the first node on the machine of a further node, and otherwise the node's own. */
 function firstBeside(facts: StatusFacts, id: number): number {
-  const machine = machinesOf(facts).find((nodes) => nodes.some((node) => node.id === id)) ?? [];
+  const machine = byMachine(facts.nodes).find((nodes) => nodes.some((node) => node.id === id)) ?? [];
   return Math.min(id, ...machine.flatMap((node) => (indexBeside(node.id, id) ? node.id : [])));
 }
 

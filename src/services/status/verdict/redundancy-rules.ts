@@ -2,9 +2,11 @@
  * The weaknesses that remain when every node is up and in sync: too few replicas or voters, a minimum ISR without a
  * spare replica, and replicas that share a machine or a rack.
  */
+
 import type { Steps } from "../../../../base/slices.ts";
 import { counted, listed } from "../../../../base/text.ts";
 import type { Loss } from "../../../../protocol/own/messages/verdict.ts";
+import { byMachine } from "../../../common/config/machines.ts";
 import { targetOf } from "../../balancer/cluster/access.ts";
 import { majorityOf } from "../../balancer/cluster/quorum.ts";
 import { obstaclesAfterLoss } from "./client-rules.ts";
@@ -12,7 +14,7 @@ import { holdsState, include, lostWith, type PartitionSet, stoppedWith } from ".
 import type { StatusFacts, TopicFacts } from "./facts.ts";
 import { breaksCluster, type Finding, severityOf } from "./finding.ts";
 import { FINDINGS, type FindingCode } from "./finding-table.ts";
-import { costsNothing, machinesOf, racksOf } from "./losses.ts";
+import { costsNothing, racksOf } from "./losses.ts";
 import { nodesIn } from "./node-states.ts";
 import { commandLine, nodesText, sortedIds } from "./wording.ts";
 
@@ -30,13 +32,13 @@ interface Exposed {
 
 /** The machines that have a broker. */
 const machineCount = (facts: StatusFacts): number =>
-  machinesOf(facts).filter((nodes) => nodes.some(({ isBroker }) => isBroker)).length;
+  byMachine(facts.nodes).filter((nodes) => nodes.some(({ isBroker }) => isBroker)).length;
 
 export function* redundancyRules(facts: StatusFacts): Steps<Finding[]> {
   // A single machine has one copy of everything by design, which the summary says.
   if (machineCount(facts) < 2) return [];
   const racks = racksOf(facts).filter(({ nodes }) => nodes.length > 1);
-  const machines = machinesOf(facts).flatMap((nodes) => (nodes.length > 1 ? [nodes.map(({ id }) => id)] : []));
+  const machines = byMachine(facts.nodes).flatMap((nodes) => (nodes.length > 1 ? [nodes.map(({ id }) => id)] : []));
   const found = new Map<Weakness, Exposed>();
   for (const topic of facts.topics) {
     for (const [index, partition] of topic.partitions) {
@@ -126,7 +128,7 @@ function explain(facts: StatusFacts, weakness: Weakness, exposed: Exposed): Risk
 
 /** Those of the partitions that have all their replicas on one machine. */
 function onOneMachine(facts: StatusFacts, partitions: PartitionSet): PartitionSet {
-  const machineOf = new Map(machinesOf(facts).flatMap((nodes) => nodes.map(({ id }) => [id, nodes] as const)));
+  const machineOf = new Map(byMachine(facts.nodes).flatMap((nodes) => nodes.map(({ id }) => [id, nodes] as const)));
   const found: PartitionSet = new Map();
   for (const [topic, indexes] of partitions) {
     for (const index of new Set(indexes)) {
@@ -154,7 +156,9 @@ function growth(facts: StatusFacts, topics: readonly TopicFacts[]): Advice {
 /** The command that removes the cordons, if fewer than three machines can take a replica. */
 function undrain(facts: StatusFacts): string | null {
   const cordoned = facts.nodes.flatMap(({ id, isCordoned }) => (isCordoned ? id : []));
-  const open = machinesOf(facts).filter((nodes) => nodes.some(({ isBroker, isCordoned }) => isBroker && !isCordoned));
+  const open = byMachine(facts.nodes).filter((nodes) =>
+    nodes.some(({ isBroker, isCordoned }) => isBroker && !isCordoned),
+  );
   return open.length < 3 ? `brokers undrain ${cordoned.join(" ")} --wait` : null;
 }
 
@@ -173,7 +177,7 @@ function quorumRisks(facts: StatusFacts): Finding[] {
     const message = `Losing node ${listed(nodes, "or")} would ${cost}: the quorum has ${counted(nodes.length, "voter")}.`;
     return [risk("few-voters", { nodes, message, fix: "Give the quorum three controllers: see docs/nodes.md." })];
   }
-  const crowded = machinesOf(facts)
+  const crowded = byMachine(facts.nodes)
     .map((own) => nodes.filter((id) => own.some((node) => node.id === id)))
     .find((inside) => nodes.length - inside.length < majorityOf(nodes.length));
   if (crowded !== undefined) {

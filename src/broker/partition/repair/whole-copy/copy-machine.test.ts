@@ -14,13 +14,22 @@ const marked = {
 const leaderless = { leader: -1, isr: [], leaderEpoch: 5 };
 
 function observe(state, partition, more = {}) {
-  const facts = { nodeId: 1, nowMs: 0, canMarkLost: true, log: { minInsync: 2 }, former: {}, queueWaitsFor: null };
+  const facts = {
+    nodeId: 1,
+    nowMs: 0,
+    machineOf: (id) => id % 1_000,
+    canMarkLost: true,
+    log: { minInsync: 2 },
+    former: {},
+    queueWaitsFor: null,
+  };
   return step(state, { type: "observed", facts: { ...facts, ...more, partition: { ...marked, ...partition } } });
 }
 
 test.each([
   [{}, {}, ["fsync", "deletePassed"]],
   [{}, { isr: [2] }, []],
+  [{}, { isr: [2, 1002] }, []],
   [{ missedElection: true }, {}, []],
   [{ keepsFiles: true }, {}, []],
   [{ suppliedBatch: true }, {}, []],

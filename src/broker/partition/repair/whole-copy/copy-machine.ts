@@ -188,7 +188,9 @@ function decide(state: RepairState, facts: RepairFacts): RepairStep {
   if (isElectable && facts.canMarkLost && partition.leader !== NO_LEADER)
     return to({ ...state, isLost: true }, "report");
   const needsRoom = log !== null && former !== null && facts.isDiskTight;
-  return needsRoom && mayDeletePassed(state, partition, nodeId) ? to(state, "fsync", "deletePassed") : to(state);
+  return needsRoom && mayDeletePassed(state, partition, nodeId, facts.machineOf)
+    ? to(state, "fsync", "deletePassed")
+    : to(state);
 }
 
 /**
@@ -226,16 +228,17 @@ function hasEveryRecord(
 
 /**
  * Whether a replica that lacks disk space for its new log may delete the old log's segments whose offsets it has
- * fetched again. The old log can then never lead, so two other replicas must have every committed record. On broker 3,
- * an ISR of 1 and 2 allows it, and an ISR of only broker 1 does not.
+ * fetched again. The old log can then never lead, so other replicas on two machines must have every committed record.
+ * On broker 3, an ISR of 1 and 2 allows it, and an ISR of only broker 1 does not.
  */
 export function mayDeletePassed(
   { manifest }: RepairState,
   { isr, leader }: PartitionRegistration,
   nodeId: number,
+  machineOf: RepairFacts["machineOf"],
 ): boolean {
   if (manifest.keepsFiles || manifest.missedElection || manifest.suppliedBatch) return false;
-  return leader !== NO_LEADER && isr.filter((id) => id !== nodeId).length >= 2;
+  return leader !== NO_LEADER && new Set(isr.filter((id) => id !== nodeId).map(machineOf)).size >= 2;
 }
 
 /**

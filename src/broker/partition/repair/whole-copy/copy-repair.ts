@@ -2,6 +2,7 @@
  * Runs the repair in which one replica fetches its entire log again. It gives the current metadata and disk state to
  * the state machine in copy-machine.ts, and performs the actions that the machine chooses.
  */
+
 import { assert } from "../../../../../base/assert.ts";
 import { messageOf } from "../../../../../base/message-of.ts";
 import { type Clock, DiskError, type Logger, type Random } from "../../../../../base/ports.ts";
@@ -13,6 +14,7 @@ import type { FoundManifest, RepairManifest } from "../../../../../storage/log-d
 import { isLater, type LogEnd } from "../../../metadata/best-log.ts";
 import { supports } from "../../../metadata/features.ts";
 import type { MetadataImage, PartitionRegistration } from "../../../metadata/image.ts";
+import { independentIn } from "../../../metadata/machines.ts";
 import { logEndOf } from "../../log-end.ts";
 import type { Replica } from "../../replica.ts";
 import { type RepairedPartition, RepairFiles } from "./copy-files.ts";
@@ -160,7 +162,8 @@ export class CopyRepair implements RepairedPartition {
     const sizes = this.guard(() => directory.replaced.segmentSizes(former?.name ?? files.name)) ?? [];
     const copiedBytes = former === undefined ? 0 : (this.replica?.log.sizeBytes ?? 0);
     const remainingBytes = Math.max(0, sizes.reduce((sum, each) => sum + each, 0) - copiedBytes);
-    const mayDelete = registration !== undefined && mayDeletePassed(state, registration, host.nodeId);
+    const mayDelete =
+      registration !== undefined && mayDeletePassed(state, registration, host.nodeId, independentIn(host.image()));
     return {
       remainingBytes,
       leastBytes: mayDelete ? sizes.reduce((largest, each) => Math.max(largest, each), 0) : remainingBytes,
@@ -222,6 +225,7 @@ export class CopyRepair implements RepairedPartition {
       nodeId: host.nodeId,
       nowMs: host.clock.ticksMs(),
       partition: this.registration,
+      machineOf: independentIn(host.image()),
       canMarkLost: supports.directoryAssignment(host.image().features.metadataVersion ?? 0),
       log: rules === undefined ? null : { minInsync: rules.minInsyncReplicas, isCompacted: rules.compacted },
       maySalvage: files.directory.salvaged.mayLoad(files.name),

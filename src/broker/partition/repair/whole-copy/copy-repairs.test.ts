@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { MissingJournalEntries } from "../../../../../storage/log-dir/corrupt-journal.ts";
 import { fixture, silent } from "../../../../../storage/testing/log-fixture.ts";
+import { emptyImage } from "../../../metadata/image.ts";
 import { TOPIC_ID } from "../../testing/lone-replica.ts";
 import { CopyRepairs } from "./copy-repairs.ts";
 
@@ -18,6 +19,7 @@ function started(clock, corruptLogs) {
     logger: silent,
     directories: [{ path: "/a", offline: null, logs: new Map(), corruptLogs, ...parts }],
     image: () => ({
+      ...emptyImage(),
       features: {},
       topicsById: new Map([[TOPIC_ID, topic]]),
       topicsByName: new Map([["orders", topic]]),

@@ -2,7 +2,9 @@
  * The states, events and effects of a *whole copy*: the repair in which a replica fetches its entire log again from the
  * leader. copy-machine.ts has the transitions.
  */
+
 import type { RepairManifest } from "../../../../../storage/log-dir/repair-manifests.ts";
+import type { MachineOf } from "../../../../common/config/machines.ts";
 import type { PartitionRegistration } from "../../../metadata/image.ts";
 
 /**
@@ -68,6 +70,7 @@ export interface RepairFacts {
   readonly returnedWaitMs: number;
   /** The partition's metadata. Undefined once the partition is deleted, or is no longer assigned to this broker. */
   readonly partition: PartitionRegistration | undefined;
+  readonly machineOf: MachineOf;
   readonly canMarkLost: boolean;
   /** The topic settings of the replica's current log. Null if that log has failed to load. */
   readonly log: { readonly minInsync: number; readonly isCompacted: boolean } | null;

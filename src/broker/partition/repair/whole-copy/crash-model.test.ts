@@ -14,7 +14,7 @@ import { LogDirectory } from "../../../../../storage/log-dir/log-dir.ts";
 import { batchesSetAside } from "../../../../../storage/log-dir/set-aside.ts";
 import { defaultLogSettings } from "../../../../../storage/settings.ts";
 import { allBytes, batchAt, finish, fixture, silent } from "../../../../../storage/testing/log-fixture.ts";
-import { LOST_DIRECTORY, RECOVERING } from "../../../metadata/image.ts";
+import { emptyImage, LOST_DIRECTORY, RECOVERING } from "../../../metadata/image.ts";
 import { TOPIC_ID } from "../../testing/lone-replica.ts";
 import { CopyRepairs } from "./copy-repairs.ts";
 
@@ -40,7 +40,12 @@ class Broker {
       ...ports,
       nodeId: 1,
       directories: [this.directory],
-      image: () => ({ features: { metadataVersion: 30 }, topicsById: topics(TOPIC_ID), topicsByName: topics("t") }),
+      image: () => ({
+        ...emptyImage(),
+        features: { metadataVersion: 30 },
+        topicsById: topics(TOPIC_ID),
+        topicsByName: topics("t"),
+      }),
       replicaOf: () => this.replica,
       pause: async () => {},
       resume: () => {},

@@ -1,0 +1,33 @@
+/** Notices that the wall clock has jumped ahead, by comparing it with the monotonic clock. */
+import type { Clock } from "../../../base/ports.ts";
+import { DIFFERENCE_MS_MAX } from "../metadata/controller/node-clocks.ts";
+
+/** A jump may be right, as when a laptop wakes. If it is wrong, the operator has this long to correct it. */
+export const JUMP_HELD_MS = 86_400_000;
+
+export class ClockJumps {
+  readonly #clock: Clock;
+  /** The wall clock minus the monotonic one. */
+  #offsetMs: number;
+  /** The offset before each jump that does not count yet. */
+  #before: { readonly offsetMs: number; readonly untilTicksMs: number }[] = [];
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#offsetMs = clock.nowMs() - clock.ticksMs();
+  }
+
+  /** How far the clock has jumped ahead in the last day. A jump that has been corrected is forgotten. */
+  heldMs(): number {
+    const ticksMs = this.#clock.ticksMs();
+    const offsetMs = this.#clock.nowMs() - ticksMs;
+    if (offsetMs - this.#offsetMs > DIFFERENCE_MS_MAX)
+      this.#before.push({ offsetMs: this.#offsetMs, untilTicksMs: ticksMs + JUMP_HELD_MS });
+    this.#offsetMs = offsetMs;
+    if (this.#before.length === 0) return 0;
+    this.#before = this.#before.filter(
+      (each) => ticksMs < each.untilTicksMs && offsetMs - each.offsetMs > DIFFERENCE_MS_MAX,
+    );
+    return Math.round(Math.max(0, ...this.#before.map((each) => offsetMs - each.offsetMs)));
+  }
+}
