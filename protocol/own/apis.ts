@@ -77,6 +77,8 @@ const rows: readonly (Omit<OwnApi, keyof typeof defaults> & Partial<OwnApi>)[] =
     purpose: "Tests a broker's LDAP settings." },
   { key: 20_102, name: "CopyReplica", since: "0.8", request: struct(replica), response: struct({ errorCode: "int16" }),
     purpose: "Makes a broker copy one of its replicas again." },
+  { key: 20_103, name: "GiveUpLogs", since: "1.0", request: boundedJson,
+    purpose: "Lists a broker's missing logs, or starts them empty." },
   { key: 20_110, name: "ManageTrust", since: "0.9", request: boundedJson,
     purpose: "Runs an administrator's command on the cluster's members, tokens and CAs." },
   { key: 20_111, name: "WriteTrust", since: "0.9", request: boundedJson, listeners: ["controller"],

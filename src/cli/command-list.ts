@@ -285,7 +285,7 @@ export const tools: Readonly<Record<string, ToolEntry>> = {
     load: () => import("./odradek-commands/delete-key.ts"),
   },
   replicas: {
-    summary: "Compare the replicas of a compacted topic, or have one copied again.",
+    summary: "Compare the replicas of a compacted topic, have one copied again, or give up missing ones.",
     own: true,
     load: () => import("./odradek-commands/replicas.ts"),
   },

@@ -58,6 +58,14 @@ export const allChanges: ReadonlyMap<string, ChangesOf> = new Map([
   ],
   ["CopyReplica", (request, response) => [outcome("topic", request.topic, response, "copy")]],
   [
+    "GiveUpLogs",
+    (request, response) => {
+      const logs: unknown[] = Array.isArray(request?.logs) ? request.logs : [];
+      const topics = new Set(logs.map((log) => textIn(log, "topic")));
+      return [...topics].map((topic) => outcome("topic", topic, response, "give up"));
+    },
+  ],
+  [
     "SalvageReplica",
     (request, response) => (request.execute ? [outcome("topic", request.topic, response, "salvage")] : []),
   ],

@@ -116,6 +116,10 @@ function createPartitions(
   const protectLog = ({ topic, directory }: { readonly topic: string; readonly directory: string }): void => {
     if (holdsPasswords(topic)) ports.disk.makePrivate?.(directory);
   };
+  const lostIds = lostDirectoryIds(config.get("odradek.lost.directory.ids"));
+  if (lostIds.includes("*")) {
+    logger.warn("Ignoring * in odradek.lost.directory.ids: missing logs are given up with odradek replicas give-up");
+  }
   const replicas: ReplicaManager = new ReplicaManager({
     nodeId,
     isRegistered: (image) => image.brokers.get(nodeId)?.incarnationId === lifecycle.incarnationId,
@@ -125,8 +129,7 @@ function createPartitions(
     onProducerExpired: () => ports.work.released?.(PRODUCER_BYTES),
     directories: directories.all,
     directoryIds: new Map(identity.directories.map(({ path, id }) => [path, id])),
-    lostDirectoryIds: lostDirectoryIds(config.get("odradek.lost.directory.ids")),
-    startedWithoutMetadata: metadata.raft.endOffset === 0,
+    lostDirectoryIds: lostIds,
     isCordoned: (path) => isCordoned(config, path),
     rulesFor: (topic) => topicRules(config.topic(topic), nodeId),
     logOpened: protectLog,

@@ -5,6 +5,8 @@ import { CLUSTER_NAME } from "../../protocol/acls.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import { CopyReplica, type CopyReplicaResponse } from "../../protocol/own/messages/copy-replica.ts";
 import { DescribeEventLoop, type DescribeEventLoopResponse } from "../../protocol/own/messages/describe-event-loop.ts";
+import { GiveUpLogs, type MissingLog } from "../../protocol/own/messages/give-up-logs.ts";
+import type { Reply } from "../../protocol/own/messages/json-reply.ts";
 import { type AnyApi, ownApi } from "../broker/apis/handler/api.ts";
 import { allows, onCluster } from "../broker/apis/security/access.ts";
 import { overriddenSettings } from "../broker/config/overridden.ts";
@@ -70,12 +72,31 @@ const copyReplica = ownApi({
   },
 });
 
+const giveUpLogs = ownApi({
+  message: GiveUpLogs,
+  access: [onCluster("ALTER")],
+  errorResponse: (_, errorCode): Reply => ({ errorCode }),
+  async handle(services, request, context): Promise<Reply> {
+    const { replicas } = services;
+    const visible = () =>
+      replicas.missingLogs().filter(({ topic }) => allows(services, context, "DESCRIBE", "TOPIC", topic));
+    const logs = request?.logs ?? [];
+    if (!Array.isArray(logs)) throw new KafkaError("INVALID_REQUEST");
+    // The audit log has the topics' names, so those must be right too.
+    const keyOf = (log: Partial<MissingLog> | null): string => `${log?.topicId} ${log?.topic} ${log?.partition}`;
+    const wanted = new Set(logs.map(keyOf));
+    if (wanted.size > 0) await replicas.giveUp(visible().filter((log) => wanted.has(keyOf(log))));
+    return { errorCode: 0, result: visible() };
+  },
+});
+
 export function withOwnApis(apis: ReadonlyMap<number, AnyApi>): ReadonlyMap<number, AnyApi> {
   return new Map<number, AnyApi>([
     ...apis,
     [DescribeEventLoop.key, describeEventLoop],
     [DescribeMaskedTopic.key, describeMaskedTopic],
     [CopyReplica.key, copyReplica],
+    [GiveUpLogs.key, giveUpLogs],
     ...spaceApis.map((each): [number, AnyApi] => [each.message.key, each]),
     [readRange.message.key, readRange],
     [salvageReplica.message.key, salvageReplica],

@@ -11,6 +11,7 @@ import { ConnectTicket } from "../../protocol/own/messages/connect-ticket.ts";
 import { CopyReplica } from "../../protocol/own/messages/copy-replica.ts";
 import { DescribeEventLoop } from "../../protocol/own/messages/describe-event-loop.ts";
 import { DescribeStatus } from "../../protocol/own/messages/describe-status.ts";
+import { GiveUpLogs } from "../../protocol/own/messages/give-up-logs.ts";
 import { AlterMirrorMetadata, AlterMirrors, DescribeMirrors, MirrorPeer } from "../../protocol/own/messages/mirrors.ts";
 import { RelayHttp } from "../../protocol/own/messages/relay-http.ts";
 import { RestoreTopics } from "../../protocol/own/messages/restore-topics.ts";
@@ -93,6 +94,7 @@ const samples = [
   [CheckDirectory, { user: "u", timeoutMs: 5 }],
   [CheckDirectory, { user: null, timeoutMs: 5 }],
   [CopyReplica, { topic: "t", partition: 1 }, { errorCode: 3 }],
+  [GiveUpLogs, { logs: null }],
   [
     ReadRange,
     { topicId: ID, partition: 1, offset: 2, endOffset: 3 },

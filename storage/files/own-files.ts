@@ -9,6 +9,7 @@ export const REPAIR_MANIFEST_PREFIX = "odradek.repair.";
 export const SPARE_SPACE_FILE = "odradek.spare";
 export const CONFIG_POINTER_FILE = "odradek.config";
 export const DISK_SIZE_FILE = "odradek.disk-size";
+export const LOG_MARKS_FILE = "odradek.logs";
 export const JOINED_FILE = "odradek-joined.properties";
 export const IMPORT_MANIFEST_FILE = "odradek.import.json";
 export const IMPORT_ORIGINAL_FILE = "odradek.import.original";
@@ -52,6 +53,8 @@ export const ownFiles: readonly StoredExtension[] = [
     purpose: "Names the properties file of a node that `odradek init` or `join` has set up." },
   { name: DISK_SIZE_FILE, since: "1.0", ...ignored,
     purpose: "The disk size to which a budget in percent refers." },
+  { name: `${LOG_MARKS_FILE}*`, since: "1.0", ...ignored,
+    purpose: "The logs that have had records in this directory, so that a missing one does not start empty." },
   { name: JOINED_FILE, since: "0.2", ...ignored,
     purpose: "Marks a broker that has joined its cluster through `zookeeper.connect`." },
   { name: IMPORT_MANIFEST_FILE, since: "1.0", ...ignored,

@@ -37,6 +37,7 @@ import { Progress } from "./load-progress.ts";
 import { LogCheckpoints } from "./log-checkpoints.ts";
 import type { LogDirectoryOptions } from "./log-dir-options.ts";
 import { LogMaintenance } from "./log-maintenance.ts";
+import { LogMarks } from "./log-marks.ts";
 import { MovingLogs } from "./moving-logs.ts";
 import { OpenLogs } from "./open-logs.ts";
 import { ReadErrors } from "./read-errors.ts";
@@ -79,6 +80,10 @@ export class LogDirectory {
   readonly replaced: ReplacedLogs;
   /** @internal */
   readonly salvaged: SalvagedLogs;
+  /** @internal */
+  readonly marks: LogMarks;
+  /** @internal The logs that a clean shutdown left with records, and that are gone. Another release left no marks. */
+  vanishedLogs: readonly string[] = [];
   private readonly options: LogDirectoryOptions;
   private readonly files: FilePool;
   private readonly readErrors: ReadErrors;
@@ -101,8 +106,6 @@ export class LogDirectory {
   private removalCheckpoint: Promise<void> | null = null;
   private readonly maintenance: LogMaintenance;
   private readonly strays: StrayLogs;
-  private missingLogs: ReadonlySet<string> = new Set();
-  private hadNoCheckpoints = false;
   private loaded = false;
   private closed = false;
 
@@ -130,6 +133,7 @@ export class LogDirectory {
     this.options = options;
     this.path = options.path;
     this.files = new FilePool(options.disk, options.openFilesMax);
+    this.marks = new LogMarks({ ...options, files: this.files, failIfDisk: (error) => this.failIfDisk(error) });
     this.readErrors = new ReadErrors(options);
     this.removals = new Removals(options.clock);
     this.checkpoints = new LogCheckpoints({
@@ -236,16 +240,6 @@ export class LogDirectory {
     return this.failure;
   }
 
-  /** @internal Whether this is the first startup since the directory was formatted. */
-  get isNew(): boolean {
-    return this.hadNoCheckpoints;
-  }
-
-  /** @internal Whether startup did not find a log that the checkpoints list with records. */
-  lacks(name: string): boolean {
-    return this.missingLogs.has(name);
-  }
-
   /** @internal */
   straysOf(topicId: string, partition: number): StrayLog[] {
     return this.strays.of(topicId, partition);
@@ -254,6 +248,7 @@ export class LogDirectory {
   /** @internal Gives the stray its partition's name, which must be free, and loads it. @throws KAFKA_STORAGE_ERROR */
   restoreStray(stray: StrayLog, topic: string): Promise<Log> {
     this.checkNameIsFree(logDirectoryName(topic, stray.partition));
+    this.marks.add(logDirectoryName(topic, stray.partition), stray.topicId);
     return this.strays.restore(stray, topic, { recoveryPoint: stray.lastBaseOffset });
   }
 
@@ -295,6 +290,7 @@ export class LogDirectory {
       const log = await opening;
       log.assignTopicId(topicId);
       this.open.set(name, log);
+      if (log.logEndOffset > 0) this.marks.add(name, topicId);
       return log;
     } catch (error) {
       this.failIfDisk(error);
@@ -341,6 +337,8 @@ export class LogDirectory {
   async checkpoint(files?: readonly LogCheckpoint[]): Promise<void> {
     if (this.failure !== null) return;
     const gone = files === undefined ? [...this.removedLogs] : [];
+    const marking = this.marks.save();
+    if (marking !== null) await marking.catch(ignoreDiskFull);
     await this.checkpoints.write(files);
     await this.cleaner.save()?.catch((error) => {
       this.failIfDisk(error);
@@ -490,9 +488,9 @@ export class LogDirectory {
     this.manifests.load();
     for (const { name, topic } of deleted) this.deleteLater(name, settingsFor(topic).fileDeleteDelayMs);
     const checkpoints = new StartupCheckpoints(this.options, this.cleanShutdown, journal?.missingSegments);
-    this.hadNoCheckpoints = checkpoints.areMissing && current.length === 0;
+    this.marks.load({ hasLogs: current.length > 0, hasCheckpoints: !checkpoints.areMissing });
     const present = new Set(current.map(({ name }) => name));
-    this.missingLogs = new Set(checkpoints.logsWithRecords.filter((name) => !present.has(name)));
+    if (this.cleanShutdown) this.vanishedLogs = checkpoints.logsWithRecords.filter((name) => !present.has(name));
     const progress = new Progress(current.length, this.options.onProgress);
     await inParallelSlices(current, this.concurrency, this.options.clock, async (found) => {
       const { name, topic, partition } = found;
@@ -504,6 +502,7 @@ export class LogDirectory {
         log.updateHighWatermark(checkpoints.highWatermark(name));
         if (this.failure !== null) return log.takeOffline(this.failure); // another log had a disk error meanwhile
         this.open.set(name, log);
+        if (log.logEndOffset > 0) this.marks.add(name, log.topicId);
       } catch (error) {
         if (error instanceof DiskError && !this.readErrors.isBadRange(error)) throw error;
         const reason = error instanceof Error ? error : new Error(String(error));
@@ -517,7 +516,8 @@ export class LogDirectory {
     });
     this.loaded = true;
     await withDiskSpace(wait, async () => this.cleaner.load());
-    if (this.cleanShutdown && !checkpoints.leftByApache && this.missingLogs.size === 0) return;
+    await this.marks.save()?.catch(ignoreDiskFull);
+    if (this.cleanShutdown && !checkpoints.leftByApache && this.vanishedLogs.length === 0) return;
     // A full disk may fail this checkpoint: a periodic one follows, and every truncation first writes its own.
     await this.checkpoint().catch(ignoreDiskFull);
   }
@@ -553,6 +553,7 @@ export class LogDirectory {
       files: this.files,
       removals: this.removals,
       rounds: this.rounds,
+      marks: this.marks,
       onLogStartMoved: () => this.logStartMoves++,
       admit: this.reserve.admit,
       onDiskError: (error) => this.fail(error),
@@ -602,6 +603,7 @@ export class LogDirectory {
       else this.checkpoints.left(log);
       if (!this.open.has(name)) {
         this.cleaner.forget(name);
+        this.marks.remove(name);
         this.removedLogs.add(name);
         // A failed checkpoint has already taken the directory offline.
         if (this.removedLogs.size >= REMOVED_LOGS_MAX) this.checkpointRemovals().catch(() => {});

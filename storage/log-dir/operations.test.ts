@@ -2,7 +2,6 @@
 import { describe, expect, test } from "bun:test";
 import { DiskError } from "../../base/ports.ts";
 import { logName } from "../files/names.ts";
-import { removeTree } from "../files/remove-tree.ts";
 import { append, batchAt, finish, fixture } from "../testing/log-fixture.ts";
 import { LogDirectory } from "./log-dir.ts";
 
@@ -34,19 +33,6 @@ function corrupt(disk, path) {
 }
 
 const failing = (wanted) => (operation) => (operation === wanted ? "EIO" : null);
-
-test("only a directory without checkpoints and logs is new, and a log with records is missed when it is gone", async () => {
-  const { disk, directory, done, open } = await inUse();
-  await done(directory.create("empty", 0, OTHER_ID));
-  await done(directory.close(1));
-  const [whole, bare] = [await open(disk.crashImage("none")), disk.crashImage("none")];
-  for (const { name } of bare.list("/data")) if (name.endsWith("checkpoint")) bare.unlink(`/data/${name}`);
-  for (const name of ["orders-0", "empty-0"]) removeTree(disk, `/data/${name}`);
-  const emptied = await open();
-  expect([directory, whole, await open(bare), emptied].map(({ isNew }) => isNew)).toEqual([true, false, false, false]);
-  expect([whole.lacks("orders-0"), emptied.lacks("orders-0"), emptied.lacks("empty-0")]).toEqual([false, true, false]);
-  expect((await open(disk.crashImage("none"))).lacks("orders-0")).toBe(false);
-});
 
 test("a withheld log is closed, cannot be created again, and keeps its topic id until it is deleted", async () => {
   const { directory, log, done, kinds } = await inUse();

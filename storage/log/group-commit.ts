@@ -21,7 +21,7 @@ import type { LogHealth } from "./log-health.ts";
 import type { LogOptions } from "./log-options.ts";
 
 export interface CommittedLog {
-  readonly options: Pick<LogOptions, "clock" | "onSealedDurable" | "path" | "random" | "rounds" | "settings">;
+  readonly options: Pick<LogOptions, "clock" | "marks" | "onSealedDurable" | "path" | "random" | "rounds" | "settings">;
   readonly files: FilePool;
   readonly segments: SegmentList;
   readonly epochs: LeaderEpochs;
@@ -66,6 +66,9 @@ export class GroupCommit {
   private token: JournalToken | null = null;
   private wantsToken = false;
   private hasRevoked = false;
+  private isMarked = false;
+  /** The write of the log's mark, until a sync waits for it. */
+  private marking: Promise<void> | null = null;
   /** Whether the running sync also covers new or renamed files, and not only the active segment's batches. */
   private isSyncingFiles = false;
   /** A log that is closing does not wait for free space. */
@@ -241,6 +244,18 @@ export class GroupCommit {
     this.noteDirectory();
   }
 
+  /** After an append: has the log directory mark this log. No record counts as durable before the mark is. */
+  markOnce(name: string, topicId: string | null): void {
+    const { marks } = this.log.options;
+    if (this.isMarked || marks === undefined) return;
+    this.isMarked = true;
+    marks.add(name, topicId);
+    if (marks.save() === null) return;
+    this.marking = this.withSpace(async () => void (await marks.save()));
+    this.marking.catch(() => {}); // the sync that waits for it reports the failure
+    this.noteDirectory(); // keeps the append out of the journal
+  }
+
   /** Repeats the work while the disk is full. @throws KafkaError if the log is closed meanwhile */
   withSpace<Result>(work: () => Promise<Result>): Promise<Result> {
     this.spaceWait ??= {
@@ -306,7 +321,7 @@ export class GroupCommit {
   /** Resolves when no sync is under way; does not start one. */
   async idle(): Promise<void> {
     while (this.running !== null || this.next !== null) await Promise.allSettled([this.running, this.next]);
-    await Promise.allSettled(this.writes);
+    await Promise.allSettled([...this.writes, this.marking]);
   }
 
   /** Waits for the sync in flight and for the end of the turn, so that all batches of a turn share one sync. */
@@ -341,6 +356,7 @@ export class GroupCommit {
     const { files, segments } = this.log;
     // The directory's fsync must cover the names of these files.
     if (!this.hasAllFiles()) await this.createFiles();
+    if (this.log.health.failure !== null) throw this.log.health.failure; // the directory has failed meanwhile
     const { active } = segments;
     const { sizeBytes } = active;
     const obsolete = this.token?.isRevoked || this.token?.segment !== active ? this.token : null;
@@ -357,6 +373,8 @@ export class GroupCommit {
     const paths = [...this.paths];
     const directories = [...this.directories];
     const firstBaseOffset = segments.first.baseOffset;
+    const { marking } = this;
+    this.marking = null;
     this.paths.clear();
     this.directories.clear();
     this.changed = false;
@@ -370,6 +388,7 @@ export class GroupCommit {
         ...sealed.map((segment) => this.withSpace(() => segment.syncAll())),
         ...paths.map(([path, written]) => this.syncPath(path, written)),
         ...this.syncEpochsAnd(directories),
+        marking,
       ]);
       if (obsolete !== null && this.log.health.failure === null) {
         this.revoke(obsolete);

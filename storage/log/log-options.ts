@@ -79,6 +79,8 @@ export interface LogOptions extends LogPlace {
   ) => Promise<void>;
   /** @internal Copies records that are about to be truncated. */
   readonly setAside?: (log: Log, request: SetAsideRequest) => Promise<void>;
+  /** @internal The directory's record of the logs that have had records. */
+  readonly marks?: { add(name: string, topicId: string | null): void; save(): Promise<void> | null };
   /** Writes the directory's checkpoint of log start offsets. */
   readonly checkpointLogStarts?: () => Promise<void>;
   /** Called at the first failed write or sync: the directory goes offline, and all later calls throw the same error. */

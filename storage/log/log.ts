@@ -265,6 +265,7 @@ export class Log {
     this.local.logEndOffset = lastOffset + 1;
     this.producers.advanceTo(this.local.logEndOffset);
     this.commit.note();
+    this.commit.markOnce(this.name, this.id);
     this.local.flushes.appended(this.local.logEndOffset - this.flushedOffset);
     if (!this.damage.rejectsWrites) this.tail.open(this.segments.active);
     return { duplicate: false, firstOffset, lastOffset, timestamp: NO_TIMESTAMP };

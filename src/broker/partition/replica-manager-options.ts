@@ -21,8 +21,6 @@ export interface ReplicaManagerOptions {
   readonly directoryIds?: ReadonlyMap<string, string>;
   /** The ids of the former log directories that the operator has given up. */
   readonly lostDirectoryIds?: readonly string[];
-  /** The node's metadata log was empty at startup, so every partition of the first image is older than its disk. */
-  readonly startedWithoutMetadata?: boolean;
   /** Whether the log directory of this path gets no new replicas. */
   readonly isCordoned?: (path: string) => boolean;
   /** Whether the disk of this log directory is slow, stalled or full. */

@@ -8,6 +8,7 @@ import { NameMap } from "../../../base/name-map.ts";
 import { DiskError } from "../../../base/ports.ts";
 import { inSlices, Slices, type Steps } from "../../../base/slices.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
+import type { MissingLog } from "../../../protocol/own/messages/give-up-logs.ts";
 import { RecordValidator } from "../../../protocol/records/validate.ts";
 import { LogCleaner } from "../../../storage/compaction/cleaner.ts";
 import { isDiskFull } from "../../../storage/files/disk-full.ts";
@@ -20,7 +21,7 @@ import { emptyImage, type MetadataImage, type TopicImage } from "../metadata/ima
 import type { TopicRules } from "./configs/topic-rules.ts";
 import { DirectoryTasks } from "./directories/directory-tasks.ts";
 import { LogMoves } from "./directories/log-moves.ts";
-import { DirectoryMissing, LogMissing, LogPlacement } from "./directories/log-placement.ts";
+import { LogMissing, LogPlacement } from "./directories/log-placement.ts";
 import { DiskWork, type TopicPartition } from "./disk-work.ts";
 import { LingerWindow } from "./fetch/linger.ts";
 import type { FetchProgress } from "./follower/fetcher.ts";
@@ -289,14 +290,32 @@ export class ReplicaManager {
     if (this.repairs.isLost(this.byName.get(topic)?.id ?? "", partition)) return true;
     if (this.get(topic, partition) !== undefined) return false;
     const name = logDirectoryName(topic, partition);
-    if (this.byName.get(topic)?.broken.get(partition) instanceof LogMissing) return true;
+    const cause = this.byName.get(topic)?.broken.get(partition);
+    if (cause instanceof LogMissing && cause.log.directoryId === null) return true;
     return this.onlineDirectories().some(({ corruptLogs }) => corruptLogs.has(name));
   }
 
-  /** The ids of the directories that are not in `log.dirs`, and for which replicas are offline. */
-  missingDirectories(): string[] {
+  /** The replicas that are offline, because their logs are gone. */
+  missingLogs(): MissingLog[] {
     const causes = this.byId.values().flatMap(({ broken }) => broken.values());
-    return [...new Set(causes.flatMap((cause) => (cause instanceof DirectoryMissing ? [cause.directoryId] : [])))];
+    return [...causes.flatMap((cause) => (cause instanceof LogMissing ? [cause.log] : []))];
+  }
+
+  /** Starts these logs empty, as far as they are still missing and may be given up. */
+  giveUp(logs: readonly Pick<MissingLog, "topicId" | "partition">[]): Promise<void> {
+    return this.betweenUpdates(async () => {
+      const wanted = new Set(logs.map(({ topicId, partition }) => `${topicId} ${partition}`));
+      const missing = this.missingLogs().flatMap(({ topicId, partition }) => {
+        const topic = this.image.topicsById.get(topicId);
+        if (topic === undefined || this.stopped || this.diskWork.isBusy(topic.name, partition)) return [];
+        return wanted.has(`${topicId} ${partition}`) ? [{ topic, partition }] : [];
+      });
+      await this.diskWork.onLogs(missing, OPENING_MAX, "log creation", async ({ topic, partition }) => {
+        await this.open(topic, partition, true);
+        void this.options.assignDirectory?.(topic.id, partition);
+        this.options.onLateReplica?.(topic.name, partition);
+      });
+    });
   }
 
   /**
@@ -379,12 +398,12 @@ export class ReplicaManager {
   private async applyNow(changes: TopicChanges): Promise<void> {
     const before = this.image;
     this.image = changes.after;
+    if (!this.started) await this.placement.adoptMarks(this.image);
     await this.remove(changes.deletedTopics);
     await this.host([
       ...changes.createdTopics.map((after) => ({ after, partitions: after.partitions.keys() })),
       ...changes.changedTopics,
     ]);
-    this.placement.isFirstImage = false;
     if (changesBrokers(before, this.image)) {
       await Promise.all(this.fetchers.brokersChanged(this.image).map((each) => this.applyRoleAfterTruncation(each)));
       // Stop waiting for a follower that was just fenced or has stepped aside, even if its partition has not changed.
@@ -530,13 +549,13 @@ export class ReplicaManager {
   }
 
   /** A partition whose log cannot be opened goes offline; the others are not affected. */
-  private async open(topic: TopicImage, partition: number): Promise<void> {
+  private async open(topic: TopicImage, partition: number, givesUp = false): Promise<void> {
     if (!this.image.topicsById.has(topic.id)) return; // it was deleted while the disk was blocked
     const hosted = this.hostedTopic(topic);
     try {
       const salvaging = this.ranges.load(topic, partition);
       if (salvaging !== null) await salvaging;
-      const log = await this.placement.open(topic, partition, this.started);
+      const log = await this.placement.open(topic, partition, this.started, givesUp);
       this.options.logOpened?.(log);
       const replica = new Replica(log, topic.id, this.options.nodeId, hosted.rules, this.shared);
       if (!this.image.topicsById.has(topic.id)) return await this.deleteLog({ topic, partition, replica });
@@ -578,7 +597,15 @@ export class ReplicaManager {
   }
 
   private markStrays(): void {
+    const offline = new Set<string>();
+    for (const [topic, { broken }] of this.byName)
+      for (const n of broken.keys()) offline.add(logDirectoryName(topic, n));
     for (const directory of this.onlineDirectories()) {
+      const { marks, logs, corruptLogs } = directory;
+      // Such a log was deleted or moved just before a crash, or by a program that keeps no marks.
+      for (const name of marks.names()) {
+        if (!logs.has(name) && !corruptLogs.has(name) && !offline.has(name)) marks.remove(name);
+      }
       for (const { topic, partition } of [...directory.logs.values()]) {
         if (this.get(topic, partition) !== undefined) continue;
         this.logFailure(directory.markStray(topic, partition));

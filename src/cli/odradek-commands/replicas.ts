@@ -1,4 +1,4 @@
-/** `odradek replicas`: compares the replicas of a compacted topic, and has a broker copy one of its replicas again. */
+/** `odradek replicas`: compares the replicas of a compacted topic, has one copied again, or gives up missing ones. */
 import { sleep } from "../../../base/sleep.ts";
 import { counted } from "../../../base/text.ts";
 import { CopyReplica } from "../../../protocol/own/messages/copy-replica.ts";
@@ -17,6 +17,7 @@ import {
 } from "../../services/doctor/replica-keys.ts";
 import { parseIds } from "../frame/text.ts";
 import { CommandFailed, connectionOptions, ToolError, type ToolGroup, tool } from "../frame/tool.ts";
+import { giveUp } from "./give-up.ts";
 
 const KEYS_SHOWN = 10;
 const KEY_BYTES_SHOWN = 100;
@@ -146,4 +147,8 @@ async function describe(client: Client, name: string, index: number | undefined)
   return { ...topic, partitions };
 }
 
-export const command: ToolGroup = { parser: "argparse4j", options: connectionOptions, subcommands: { compare, copy } };
+export const command: ToolGroup = {
+  parser: "argparse4j",
+  options: connectionOptions,
+  subcommands: { compare, copy, "give-up": giveUp },
+};

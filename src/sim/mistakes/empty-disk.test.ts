@@ -1,6 +1,7 @@
 /** One of three nodes starts on an empty disk, as a container does without its volume. Node 3 has an only replica. */
 import { expect, test } from "bun:test";
 import { NO_TEST_TIMEOUT } from "../../../base/testing/model.ts";
+import { GiveUpLogs } from "../../../protocol/own/messages/give-up-logs.ts";
 import { createTopic } from "../../client/admin/topics.ts";
 import { SimDisk } from "../disk.ts";
 import { committedIn } from "../mirror/logs.ts";
@@ -30,6 +31,10 @@ function withoutVolume(isDynamic, script) {
     return replica === undefined ? "offline" : committedIn(replica).map(({ value }) => value);
   };
   const write = async (topic, value) => (await new Writer(client).init()).send(topic, 0, [["key", value]]);
+  const giveUp = async () => {
+    const { result: logs } = await client.send(3, GiveUpLogs, { logs: null });
+    expect(await client.send(3, GiveUpLogs, { logs })).toEqual({ errorCode: 0, result: [] });
+  };
   let isDone = false;
   const run = async () => {
     for (const machine of machines) await machine.format(true);
@@ -46,7 +51,7 @@ function withoutVolume(isDynamic, script) {
     expect([served("lone"), served("wide")]).toEqual(["offline", ["old"]]);
     await restart(empty);
     expect(served("lone")).toBe("offline");
-    await script({ third, volume, empty, restart, served, write });
+    await script({ third, volume, empty, giveUp, restart, served, write });
     isDone = true;
   };
   run().catch((failure) => world.fail("the script completes", failure.stack));
@@ -74,8 +79,10 @@ test.each(quorums)(
 test.each(quorums)(
   "with %s, the operator can give up whatever is missing",
   (_, isDynamic) =>
-    withoutVolume(isDynamic, async ({ empty, restart, served, write }) => {
+    withoutVolume(isDynamic, async ({ empty, giveUp, restart, served, write }) => {
       await restart(empty, { "odradek.lost.directory.ids": "*" });
+      expect(served("lone")).toBe("offline");
+      await giveUp();
       await write("lone", "new");
       await restart(empty);
       expect(served("lone")).toEqual(["new"]);
@@ -87,7 +94,7 @@ test(
   "a volume that was given up is refused when it returns",
   () =>
     withoutVolume(false, async ({ third, volume, empty, restart, served, write }) => {
-      const settings = { "odradek.lost.directory.ids": third.services.replicas.missingDirectories().join() };
+      const settings = { "odradek.lost.directory.ids": third.services.replicas.missingLogs()[0].directoryId };
       await restart(empty, settings);
       await write("lone", "new");
       await restart(volume, settings);

@@ -23,6 +23,7 @@ test.each<[string, Setup, Mistake, Partial<MistakeStep>]>([
   ["a transaction index is emptied", one, { kind: "fileEmptied", file: "transactionIndex", pick: 0 }, {}],
   ["the first segment is deleted", one, { kind: "fileDeleted", file: "segment", pick: 0 }, {}],
   ["a later segment is deleted", one, { kind: "fileDeleted", file: "segment", pick: 1 }, { isKill: true }],
+  ["a new partition's directory is removed after kill -9", one, { kind: "partitionMoved", pick: 0 }, { isKill: true }],
   ["the metadata is older than the partitions", { ...one, directories: 2 }, { kind: "stale", isWholeDisk: false }, {}],
   ["a controller advertises a wrong port", dynamic, { kind: "wrongPort" }, {}],
 ])(

@@ -184,7 +184,8 @@ class Run {
     for (const machine of lost) {
       machine.node.disk.replaced();
       await machine.format(false);
-      machine.configure({ "odradek.lost.directory.ids": "*" });
+      const { directories = [] } = survivor.services?.image().brokers.get(machine.id) ?? {};
+      machine.configure({ "odradek.lost.directory.ids": directories.join() }); // as a replacing `join` does
     }
     for (const { replicas, values } of this.#partitions) {
       if (replicas.every((id) => lost.some((machine) => machine.id === id))) values.length = 0;

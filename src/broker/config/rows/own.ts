@@ -190,7 +190,7 @@ export const ownRows = [
     doc: "The lowest severity that is logged." },
   { name: "odradek.lost.directory.ids", type: "string", default: "", importance: "low", dynamic: "read-only",
     status: "works",
-    doc: "Comma-separated ids of former log directories that are lost for good. A partition whose only copy was in one of them starts empty. Otherwise it stays offline until its directory is back in log.dirs. A node does not start with a directory that is listed here. * gives up whatever is missing, as Apache Kafka does." },
+    doc: "Comma-separated ids of former log directories that are lost for good. A partition whose only copy was in one of them starts empty. Otherwise it stays offline until its directory is back in log.dirs. A node does not start with a directory that is listed here. To give up logs once, use odradek replicas give-up." },
   { name: "odradek.metrics.listener", type: "string", default: "", importance: "medium",
     dynamic: "read-only", status: "works",
     doc: "HOST:PORT of the Prometheus endpoint, /metrics, which has no authentication. Port 0 picks a free port, an empty host binds all interfaces, and an empty value disables it." },

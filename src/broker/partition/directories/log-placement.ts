@@ -1,47 +1,37 @@
 /** Chooses the log directory of a partition, and opens or creates its log there. */
 import { KafkaError } from "../../../../protocol/errors.ts";
+import type { MissingLog } from "../../../../protocol/own/messages/give-up-logs.ts";
 import type { Log } from "../../../../storage/log/log.ts";
 import type { LogDirectory } from "../../../../storage/log-dir/log-dir.ts";
 import type { StrayLog } from "../../../../storage/log-dir/stray-logs.ts";
-import { ANY_DIRECTORY, isGivenUp, LOST_DIRECTORIES_SETTING } from "../../config/lost-directories.ts";
-import { candidatesOf } from "../../metadata/candidates.ts";
-import { isReserved } from "../../metadata/controller/brokers.ts";
 import {
   LOST_DIRECTORY,
+  type MetadataImage,
   MIGRATING_DIRECTORY,
-  NO_LEADER,
   type PartitionRegistration,
   type TopicImage,
   UNASSIGNED_DIRECTORY,
 } from "../../metadata/image.ts";
+import { isMarkedLost } from "../repair/whole-copy/rules.ts";
 import type { ReplicaManagerOptions } from "../replica-manager-options.ts";
 import type { LogMoves } from "./log-moves.ts";
+import { evidenceOf, replicaState, standingOf } from "./replica-state.ts";
 
-/** The replica could be elected, but its log is gone. The others would truncate to match an empty one. */
+/** The replica has had a log that is gone, and waits. */
 export class LogMissing extends KafkaError {
-  constructor(name: string, isOnlyReplica: boolean) {
-    const remedy = isOnlyReplica
-      ? `Mount its disk or put the directory ${name} back, and restart. If it is lost for good, restart once with ` +
-        `${LOST_DIRECTORIES_SETTING}=${ANY_DIRECTORY}, which gives up its records`
-      : `It is copied again once another replica leads. If none can, put the directory ${name} back and restart, or ` +
-        "see what odradek doctor says of an unclean election";
-    super("KAFKA_STORAGE_ERROR", `its log is missing, and an empty one must not lead. ${remedy}`);
-  }
-}
+  readonly log: MissingLog;
 
-/** The replica's log directory is no longer among the node's, and no other replica has taken over. */
-export class DirectoryMissing extends KafkaError {
-  readonly directoryId: string;
-
-  constructor(directoryId: string, isOnlyReplica: boolean) {
-    const mount = isOnlyReplica ? "Mount" : "It is copied again once another replica leads. If none can, mount";
-    super(
-      "KAFKA_STORAGE_ERROR",
-      `its log is in the directory with the id ${directoryId}, which is not in log.dirs, and an empty log must not ` +
-        `take its place. ${mount} that directory, add it to log.dirs, and restart. If it is lost for good, restart ` +
-        `with ${LOST_DIRECTORIES_SETTING}=${directoryId}, which gives up its records`,
-    );
-    this.directoryId = directoryId;
+  constructor(log: MissingLog, nodeId: number) {
+    const { topic, partition, path, directoryId, mayGiveUp } = log;
+    const cause =
+      directoryId === null
+        ? `its log is missing, and an empty one must not lead. Put the directory ${path ?? `${topic}-${partition}`} back`
+        : `its log is in the directory with the id ${directoryId}, which is not in log.dirs. Add that to log.dirs`;
+    const remedy = mayGiveUp
+      ? `If it is lost for good, give up its records with odradek replicas give-up --broker ${nodeId}`
+      : "It is also copied again once another replica leads. If none can, see odradek doctor";
+    super("KAFKA_STORAGE_ERROR", `${cause}, or mount its disk, and restart. ${remedy}`);
+    this.log = log;
   }
 }
 
@@ -55,18 +45,42 @@ export class LogPlacement {
   private readonly moves: LogMoves;
   /** How many logs each directory is creating: they are not among its logs yet. */
   private readonly beingCreated = new Map<LogDirectory, number>();
-  /** The replicas whose logs were missing at startup, until the controller no longer counts on them. */
-  private readonly missing = new Set<string>();
-  /** A later image may have partitions that were created after this broker was unfenced, and never had a log. */
-  isFirstImage = true;
 
   constructor(options: ReplicaManagerOptions, moves: LogMoves) {
     this.options = options;
     this.moves = moves;
   }
 
-  /** `started` is false while the broker catches up with the metadata log. @throws KAFKA_STORAGE_ERROR, DiskError */
-  async open(topic: TopicImage, partition: number, started: boolean): Promise<Log> {
+  /**
+   * Marks the logs that the first image shows to be lost without a mark. A new disk that was formatted with its former
+   * id lacks all that the metadata has in it, and the controller cannot notice that.
+   */
+  async adoptMarks(image: MetadataImage): Promise<void> {
+    const { directories, directoryIds, nodeId } = this.options;
+    for (const directory of directories) {
+      const { marks, vanishedLogs, path, offline } = directory;
+      if (offline !== null || (!marks.isNew && vanishedLogs.length === 0)) continue;
+      const vanished = new Set(vanishedLogs);
+      const lost: [string, string][] = [];
+      for (const { name: topic, id, partitions } of image.topicsById.values()) {
+        for (const [partition, role] of partitions) {
+          const assigned = role.directories[role.replicas.indexOf(nodeId)];
+          const name = `${topic}-${partition}`;
+          const wasHere = marks.isNew && assigned !== undefined && assigned === directoryIds?.get(path);
+          if (wasHere || vanished.has(name)) lost.push([name, id]);
+        }
+      }
+      directory.vanishedLogs = [];
+      marks.adopt(lost);
+      await marks.save()?.catch(() => {}); // the directory is offline now, or its next checkpoint tries again
+    }
+  }
+
+  /**
+   * `started` is false while the broker catches up with the metadata log. With `givesUp`, a missing log starts empty.
+   * @throws KAFKA_STORAGE_ERROR, DiskError
+   */
+  async open(topic: TopicImage, partition: number, started: boolean, givesUp = false): Promise<Log> {
     const directory = this.directoryFor(topic, partition, started);
     if (directory === null) throw new KafkaError("KAFKA_STORAGE_ERROR", "All log directories are offline");
     // A topic of the same name may have been deleted while this broker was down, or one of its disks was away.
@@ -79,12 +93,13 @@ export class LogPlacement {
       await directory.delete(topic.name, partition); // the empty log, if there is one
       return stray.directory.restoreStray(stray.log, topic.name);
     }
-    const isOnlyReplica = topic.partitions.get(partition)?.replicas.length === 1;
-    if (this.isMissing(topic, partition, directory)) throw new LogMissing(`${topic.name}-${partition}`, isOnlyReplica);
-    const awaited = this.awaitedDirectory(topic, partition, directory);
-    if (awaited !== null) throw new DirectoryMissing(awaited, isOnlyReplica);
+    const givenUp = this.checkMissing(topic, partition, directory, givesUp);
     this.countCreating(directory, 1);
-    return directory.create(topic.name, partition, topic.id).finally(() => this.countCreating(directory, -1));
+    const log = await directory
+      .create(topic.name, partition, topic.id)
+      .finally(() => this.countCreating(directory, -1));
+    if (givenUp) await log.sync(); // or a crash would leave the replica waiting again
+    return log;
   }
 
   /**
@@ -93,7 +108,7 @@ export class LogPlacement {
    * match a leader that was started empty.
    */
   private strayToRestore(topic: TopicImage, partition: number, chosen: LogDirectory): FoundStray | null {
-    const { directories, logger } = this.options;
+    const { directories, logger, nodeId } = this.options;
     const [found] = directories
       .filter(({ offline }) => offline === null)
       .flatMap((directory) => directory.straysOf(topic.id, partition).map((log) => ({ directory, log })))
@@ -103,7 +118,11 @@ export class LogPlacement {
     if (found === undefined || role === undefined || chosen.corruptLogs.has(name)) return null;
     const current = chosen.log(topic.name, partition);
     const isOnlyReplica = role.replicas.length === 1;
-    if (current === null ? isOnlyReplica || this.isElectable(role) : isOnlyReplica && current.logEndOffset === 0) {
+    if (
+      current === null
+        ? isOnlyReplica || standingOf(role, nodeId) === "candidate"
+        : isOnlyReplica && current.logEndOffset === 0
+    ) {
       return found;
     }
     if (current !== null) {
@@ -115,55 +134,27 @@ export class LogPlacement {
     return null;
   }
 
-  private isElectable(role: PartitionRegistration): boolean {
-    return candidatesOf(role).includes(this.options.nodeId);
-  }
-
-  /**
-   * Whether an empty log would take the place of one that the controller counts on. The controller notices a new disk
-   * by its directory id. It cannot notice a deleted partition, or a disk that was formatted with its former id.
-   */
-  private isMissing(topic: TopicImage, partition: number, chosen: LogDirectory): boolean {
-    const { nodeId, directories, directoryIds, lostDirectoryIds = [], startedWithoutMetadata } = this.options;
+  /** Returns whether the replica's records are given up. @throws LogMissing if it waits */
+  private checkMissing(topic: TopicImage, partition: number, chosen: LogDirectory, givesUp: boolean): boolean {
+    const { nodeId, directories, directoryIds, lostDirectoryIds = [], logger } = this.options;
     const name = `${topic.name}-${partition}`;
-    const role = topic.partitions.get(partition);
-    if (role === undefined || chosen.logs.has(name) || chosen.corruptLogs.has(name)) return false;
-    const isOnlyReplica = role.replicas.length === 1;
-    if (isOnlyReplica && lostDirectoryIds.includes(ANY_DIRECTORY)) return false;
-    const key = `${topic.id}-${partition}`;
-    const assigned = role.directories[role.replicas.indexOf(nodeId)];
-    // A directory looks new after a crash in its first minute too. An only replica has no leader to fall back on then.
-    const wasFormattedAgain =
-      (!isOnlyReplica || startedWithoutMetadata === true) &&
-      directories.some(({ path, isNew }) => isNew && directoryIds?.get(path) === assigned);
-    const hasLostIt = assigned === LOST_DIRECTORY || wasFormattedAgain || directories.some((each) => each.lacks(name));
-    if (this.isServedByOthers(role) || !this.isElectable(role)) this.missing.delete(key);
-    else if (this.isFirstImage && hasLostIt) this.missing.add(key);
-    return this.missing.has(key);
-  }
-
-  private isServedByOthers({ leader, isr }: PartitionRegistration): boolean {
-    const { nodeId } = this.options;
-    return leader !== NO_LEADER && leader !== nodeId && !isr.includes(nodeId);
-  }
-
-  /**
-   * The id of the replica's directory, if the node has registered without it and it may have the only copy. The disk
-   * may just have been left out of `log.dirs`, so only the operator can say that it is lost. As long as no log is
-   * created, the metadata keeps naming that directory, and no controller elects this replica.
-   *
-   * That holds for a node whose directories are all new too: a container may have started without its volume.
-   */
-  private awaitedDirectory(topic: TopicImage, partition: number, chosen: LogDirectory): string | null {
-    const { nodeId, directories, directoryIds, lostDirectoryIds = [] } = this.options;
-    const name = `${topic.name}-${partition}`;
-    const role = topic.partitions.get(partition);
-    const assigned = role?.directories[role.replicas.indexOf(nodeId)];
-    if (role === undefined || assigned === undefined || directoryIds === undefined) return null;
-    if (chosen.logs.has(name) || chosen.corruptLogs.has(name)) return null;
-    if (directories.some(({ path }) => directoryIds.get(path) === assigned) || isReserved(assigned)) return null;
-    if (isGivenUp(lostDirectoryIds, assigned)) return null;
-    return this.isServedByOthers(role) ? null : assigned;
+    const role = topic.partitions.get(partition) as PartitionRegistration;
+    const assigned = role.directories[role.replicas.indexOf(nodeId)] ?? UNASSIGNED_DIRECTORY;
+    const marked = directories.find(({ marks }) => marks.has(name, topic.id));
+    const evidence = evidenceOf(assigned, directoryIds?.values() ?? [assigned], marked !== undefined);
+    // The controller distrusts a replica that returns in another directory. Otherwise an empty log may be elected.
+    const mayGiveUp = evidence === "directory" || role.replicas.every((id) => id === nodeId || isMarkedLost(role, id));
+    const state = replicaState({
+      hasLog: chosen.logs.has(name) || chosen.corruptLogs.has(name),
+      evidence,
+      standing: standingOf(role, nodeId),
+      isGivenUp: (givesUp && mayGiveUp) || lostDirectoryIds.includes(assigned),
+    });
+    if (state === "giveUp") logger.warn(`Giving up the records of ${name}: it starts with an empty log`);
+    if (state !== "wait") return state === "giveUp";
+    const directoryId = evidence === "directory" ? assigned : null;
+    const path = marked === undefined || directoryId !== null ? null : `${marked.path}/${name}`;
+    throw new LogMissing({ topic: topic.name, topicId: topic.id, partition, path, directoryId, mayGiveUp }, nodeId);
   }
 
   private countCreating(directory: LogDirectory, change: number): void {

@@ -2,7 +2,8 @@
 import { expect, test } from "bun:test";
 import { removeTree } from "../../../../storage/files/remove-tree.ts";
 import { batchAt, finish } from "../../../../storage/testing/log-fixture.ts";
-import { errorOf } from "../testing/lone-replica.ts";
+import { LOST_DIRECTORY } from "../../metadata/image.ts";
+import { errorOf, TOPIC_ID } from "../testing/lone-replica.ts";
 import { TwoDirectories } from "../testing/two-directories.ts";
 
 const OTHER_ID = "T7lkWmYJQbS8F3X3Ho0dCw";
@@ -90,4 +91,76 @@ test.each([
   if (isCreated) await broker.registerSecondBroker();
   await broker.setTopic([{ replicas: [1, 2], isr: [1, 2], directories: ["id-a", "other"] }]);
   expect(broker.logs()).toEqual(isCreated ? ["/a/orders-0"] : []);
+});
+
+const MARKS = "/a/odradek.logs";
+
+/** Starts a broker on the disk, without the directory of orders-0. */
+async function withoutLog(disk, role = {}, id = TOPIC_ID) {
+  removeTree(disk, "/a/orders-0");
+  const broker = await TwoDirectories.open(disk);
+  await broker.setTopic([role], id);
+  broker.replicas.start();
+  await broker.run();
+  return broker;
+}
+
+const missingPaths = (broker: TwoDirectories) => broker.replicas.missingLogs().map(({ path }) => path);
+
+test("a log is missed from its first durable record on, until it is given up, and then again", async () => {
+  let broker = await TwoDirectories.open();
+  await broker.setTopic([{}]);
+  for (let round = 0; round < 2; round++) {
+    await append(broker, 1);
+    expect(broker.replicas.online("orders", 0).log.durableOffset).toBe(1);
+    broker = await withoutLog(broker.disk.crashImage("none"));
+    broker = await TwoDirectories.open(broker.disk.crashImage("none"));
+    await broker.setTopic([{}]);
+    expect(missingPaths(broker)).toEqual(["/a/orders-0"]);
+    await finish(broker.clock, broker.replicas.giveUp(broker.replicas.missingLogs()));
+    broker = await TwoDirectories.open(broker.disk.crashImage("none"));
+    await broker.setTopic([{}]);
+    expect(broker.replicas.online("orders", 0).logEndOffset).toBe(0);
+  }
+});
+
+test("a log is not given up while another replica may have records", async () => {
+  const broker = await withoutLog(await stopped(await withRecords()), lastLeader);
+  const giveUp = () => finish(broker.clock, broker.replicas.giveUp(broker.replicas.missingLogs()));
+  await giveUp();
+  expect(broker.logs()).toEqual([]);
+  await broker.setTopic([{ ...lastLeader, directories: [LOST_DIRECTORY, LOST_DIRECTORY] }]);
+  await giveUp();
+  expect(broker.logs()).toEqual(["/a/orders-0"]);
+});
+
+test("a partition that never had a record, and a topic that was created again, start empty", async () => {
+  const unused = await TwoDirectories.open();
+  await unused.setTopic([{}]);
+  expect((await withoutLog(await stopped(unused))).logs()).toEqual(["/a/orders-0"]);
+  const crashed = (await withRecords()).disk.crashImage("none");
+  expect((await withoutLog(crashed, {}, OTHER_ID)).logs()).toEqual(["/a/orders-0"]);
+});
+
+test("the logs of an earlier release are marked at startup, or missed after its clean shutdown", async () => {
+  const disk = await stopped(await withRecords());
+  const earlier = () => {
+    const image = disk.crashImage("none");
+    image.unlink(MARKS);
+    return image;
+  };
+  expect(missingPaths(await withoutLog(earlier()))).toEqual(["/a/orders-0"]);
+  const upgraded = await TwoDirectories.open(earlier());
+  expect(missingPaths(await withoutLog(upgraded.disk.crashImage("none")))).toEqual(["/a/orders-0"]);
+});
+
+test("the mark of a replica that another program has deleted is dropped", async () => {
+  const broker = await withoutLog((await withRecords()).disk.crashImage("none"), { ...follower, replicas: [2] });
+  expect([missingPaths(broker), broker.replicas.directories[0].marks.names()]).toEqual([[], []]);
+});
+
+test("a new disk is still new after a crash before its first metadata", async () => {
+  const broker = await TwoDirectories.open((await TwoDirectories.open()).disk.crashImage("none"));
+  await broker.setTopic([{ directories: ["id-a"] }]);
+  expect(missingPaths(broker)).toEqual(["/a/orders-0"]);
 });

@@ -10,6 +10,8 @@ import { TwoDirectories } from "../testing/two-directories.ts";
 const alone = { replicas: [1], isr: [1], leader: -1, directories: ["id-c"] };
 const lastLeader = { replicas: [1, 2], isr: [], leader: -1, lastKnownElr: [1], directories: ["id-c", "id-d"] };
 
+const missingDirectories = (broker) => broker.replicas.missingLogs().map(({ directoryId }) => directoryId);
+
 /** A broker that has run before, with the log of `orders-0`. */
 async function restarted() {
   const earlier = await TwoDirectories.open();
@@ -25,7 +27,7 @@ test.each([
   const broker = await restarted();
   await broker.setTopic([{}, role]);
   expect(broker.logs()).toEqual(["/a/orders-0"]);
-  expect(broker.replicas.missingDirectories()).toEqual(["id-c"]);
+  expect(missingDirectories(broker)).toEqual(["id-c"]);
   expect(broker.replicas.isCorrupt("orders", 1)).toBe(false);
 });
 
@@ -34,7 +36,7 @@ test("the replica is copied again once another one leads", async () => {
   await broker.setTopic([{}, lastLeader]);
   await broker.setTopic([{}, { ...lastLeader, isr: [2], leader: 2, leaderEpoch: 1, partitionEpoch: 1 }]);
   expect(broker.logs()).toEqual(["/a/orders-0", "/b/orders-1"]);
-  expect(broker.replicas.missingDirectories()).toEqual([]);
+  expect(missingDirectories(broker)).toEqual([]);
 });
 
 test("only a directory in odradek.lost.directory.ids is replaced", async () => {
@@ -42,7 +44,7 @@ test("only a directory in odradek.lost.directory.ids is replaced", async () => {
   broker.lostDirectoryIds.push(...lostDirectoryIds("id-x, id-c"));
   await broker.setTopic([{}, alone, { ...alone, directories: ["id-d"] }]);
   expect(broker.logs()).toEqual(["/a/orders-0", "/b/orders-1"]);
-  expect(broker.replicas.missingDirectories()).toEqual(["id-d"]);
+  expect(missingDirectories(broker)).toEqual(["id-d"]);
 });
 
 test("a log that was copied into another directory is served", async () => {
@@ -51,12 +53,11 @@ test("a log that was copied into another directory is served", async () => {
   expect(broker.replicas.get("orders", 0)).toBeDefined();
 });
 
-test("a node whose directories are all new awaits the former ones too, unless it gives up any", async () => {
+test("a node whose directories are all new awaits the former ones too, until they are given up", async () => {
   const broker = await TwoDirectories.open();
   await broker.setTopic([alone]);
-  expect([broker.logs(), broker.replicas.missingDirectories()]).toEqual([[], ["id-c"]]);
-  broker.lostDirectoryIds.push("*");
-  await broker.setTopic([{ ...alone, partitionEpoch: 1 }]);
+  expect([broker.logs(), missingDirectories(broker)]).toEqual([[], ["id-c"]]);
+  await finish(broker.clock, broker.replicas.giveUp(broker.replicas.missingLogs()));
   expect(broker.logs()).toEqual(["/a/orders-0"]);
 });
 

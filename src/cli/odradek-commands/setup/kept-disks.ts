@@ -2,7 +2,7 @@
  * `init` and `join` write a new server.properties for a node that has data. If that left out a disk, the node would
  * keep the disk's partitions offline. This check says so before anything is changed.
  */
-import { isGivenUp, LOST_DIRECTORIES_SETTING, lostDirectoryIds } from "../../../broker/config/lost-directories.ts";
+import { LOST_DIRECTORIES_SETTING, lostDirectoryIds } from "../../../broker/config/lost-directories.ts";
 import { readMetaProperties } from "../../../broker/identity/meta-properties.ts";
 import type { MetadataImage } from "../../../broker/metadata/image.ts";
 import { nodeIdAt } from "../../../common/config/machines.ts";
@@ -40,7 +40,7 @@ export function checkDisksKept(
     // The first node's only directory is the one that has been read.
     if (index === 0 && registered.length < 2) return [];
     const named = paths.map((path) => directoryIdIn(context, path));
-    return registered.filter((id) => !named.includes(id) && !isGivenUp(lost, id));
+    return registered.filter((id) => !named.includes(id) && !lost.includes(id));
   };
   const furtherPaths = (index: number): string[] => logDirsOf(layout).map((path) => directoryAt(path, index));
   const missing = indexesOf(layout.nodes).map((index) =>

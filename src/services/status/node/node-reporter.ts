@@ -29,6 +29,8 @@ import type { MetadataHistory } from "./metadata-history.ts";
 import type { PeerLinks } from "./peer-links.ts";
 import { SlowCheck } from "./slow-check.ts";
 
+const MISSING_LOGS_MAX = 5;
+
 export const WORK = "cluster status";
 const LIFETIME_MS = 30_000;
 /** Object stores charge for listings. */
@@ -102,6 +104,8 @@ export class NodeReporter {
     ]);
     const quorum = services.quorum();
     const store = replicas.tier?.status;
+    const missing = replicas.missingLogs();
+    const lostLogs = missing.filter(({ directoryId }) => directoryId === null);
     return {
       release: version,
       uptimeMs: Math.round(clock.ticksMs() - startedMs),
@@ -111,7 +115,8 @@ export class NodeReporter {
       hasController: services.reachesController(),
       quorum: quorum.leaderId === nodeId ? progressOf(quorum) : undefined,
       disks: this.#disks(),
-      missingDirectories: replicas.missingDirectories(),
+      missingDirectories: [...new Set(missing.flatMap(({ directoryId }) => directoryId ?? []))],
+      missingLogs: { count: lostLogs.length, first: lostLogs.slice(0, MISSING_LOGS_MAX) },
       space,
       faults: faultsOf(services),
       leaderless: leaderlessReplicas(services),

@@ -1,7 +1,9 @@
 /** The input of the verdict: what is known about a cluster at one moment. Facts contain no judgement. */
+
 import type { Steps } from "../../../../base/slices.ts";
 import type { ServerCheck } from "../../../../protocol/own/messages/check-directory.ts";
 import type { DescribeEventLoopResponse } from "../../../../protocol/own/messages/describe-event-loop.ts";
+import type { MissingLog } from "../../../../protocol/own/messages/give-up-logs.ts";
 import type { SpaceReport } from "../../../../protocol/own/messages/space-report.ts";
 import type { TopicOwner } from "../../../broker/config/own-topics.ts";
 import type { UsabilitySetting } from "../../../broker/config/usability.ts";
@@ -90,6 +92,8 @@ export interface NodeReport extends Omit<DescribeEventLoopResponse, "errorCode">
   readonly disks?: readonly DiskFacts[];
   /** The ids of former log directories for which replicas are offline. */
   readonly missingDirectories?: readonly string[];
+  /** The replicas that are offline, because their own directories are gone. */
+  readonly missingLogs?: { readonly count: number; readonly first: readonly MissingLog[] };
   readonly space?: SpaceReport | undefined;
   readonly settings?: Readonly<Partial<Record<UsabilitySetting, number>>>;
   readonly certificates?: readonly (CertificateStatus & { readonly isBetweenNodes: boolean })[];

@@ -8,7 +8,7 @@
  * - P4: the manual's nightly backup runs, and has what the manual's restore asks for.
  */
 import { deepStrictEqual, equal, ok } from "node:assert";
-import { appendFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import type { Model, RunContext } from "../../../../base/testing/model.ts";
 import type { ClusterVerdict, StatusFinding } from "../../../../protocol/own/messages/verdict.ts";
 import { folder, root, temporary } from "../../../harness/place.ts";
@@ -174,9 +174,9 @@ class Operator {
     await machine.output(`add-disk ${directory}`);
     await machine.start();
     if (onlyCopies.length === 0) return;
-    const ids = /add (\S+) to odradek.lost.directory.ids/.exec((await this.#missingDisk())?.fix ?? "")?.[1];
-    ok(ids !== undefined, "P1 an only copy is given up without the operator");
-    appendFileSync(machine.propertiesFile, `odradek.lost.directory.ids=${ids}\n`);
+    const giveUp = /replicas give-up --broker \d+/.exec((await this.#missingDisk())?.fix ?? "")?.[0];
+    ok(giveUp !== undefined, "P1 an only copy is given up without the operator");
+    await machine.output(`${giveUp} --execute`);
     for (const topic of onlyCopies) this.#written.set(topic, 0);
     this.#count("gave a disk up");
     await machine.stop();

@@ -88,9 +88,8 @@ export function loneBrokerCases(up: (services: Record<string, Service>) => Promi
       await output(project, `${write("lost")}; ${readNext}`);
       await project.recreate(["kafka"]);
       await until(() => project.log("kafka").includes("Not healthy: broker 1001 is new"));
-      expect(project.log("kafka")).toMatch(/Partition t-0 is offline.*odradek\.lost\.directory\.ids=/);
-      kafka.environment.KAFKA_ODRADEK_LOST_DIRECTORY_IDS = "*";
-      await project.recreate(["kafka"]);
+      expect(project.log("kafka")).toMatch(/Partition t-0 is offline.*odradek replicas give-up --broker 1001/);
+      await output(project, "odradek replicas give-up --broker 1001 --execute");
       await project.reach("kafka", "service_healthy");
       expect(await output(project, `${write("new")}; ${readNext}`)).toBe("new");
       expect(project.log("kafka")).not.toContain("1002");

@@ -1,0 +1,120 @@
+/**
+ * The marks of a log directory: which logs have had records in it. They are in one file beside the partitions'
+ * directories, so startup can tell a log that is lost from one that was never written (docs/internals/storage.md).
+ *
+ * Each line has a topic id and a log's name. New marks are appended together, and the file is replaced after a removal.
+ * A malformed line is ignored: the logs that startup finds are marked again.
+ */
+import { NameMap } from "../../base/name-map.ts";
+import type { Disk } from "../../base/ports.ts";
+import { putFile, readText } from "../files/checkpoint.ts";
+import { LOG_MARKS_FILE } from "../files/own-files.ts";
+import type { FilePool } from "../segment/file-pool.ts";
+
+/** The only line of a directory that has not been compared with the metadata since it was formatted. */
+const NEW = "new";
+const utf8 = new TextEncoder();
+
+export interface LogMarksHost {
+  readonly disk: Disk;
+  /** The log directory. */
+  readonly path: string;
+  readonly files: FilePool;
+  failIfDisk(error: unknown): void;
+}
+
+export class LogMarks {
+  /** Until `adopt`. The logs that the metadata has in a new directory were on an earlier disk with the same id. */
+  isNew = false;
+  private readonly host: LogMarksHost;
+  /** By log name. */
+  private readonly topicIds = new NameMap<string>();
+  /** The lines that no write has taken yet. Null if the whole file must be replaced. */
+  private unwritten: string | null = "";
+  private running: Promise<void> | null = null;
+  private next: Promise<void> | null = null;
+
+  constructor(host: LogMarksHost) {
+    this.host = host;
+  }
+
+  /** `hasLogs` and `hasCheckpoints` show whether another program has used the directory. */
+  load({ hasLogs, hasCheckpoints }: { readonly hasLogs: boolean; readonly hasCheckpoints: boolean }): void {
+    const text = readText(this.host.disk, `${this.host.path}/${LOG_MARKS_FILE}`);
+    this.isNew = !hasLogs && (text === null ? !hasCheckpoints : text === NEW);
+    for (const [, topicId, name] of text?.matchAll(/^([\w-]{22}) (\S+)\n/gm) ?? []) {
+      this.topicIds.set(name as string, topicId as string);
+    }
+    if (text !== this.text()) this.unwritten = null;
+  }
+
+  has(name: string, topicId: string): boolean {
+    return this.topicIds.get(name) === topicId;
+  }
+
+  /** Durable with the next `save`. */
+  add(name: string, topicId: string | null): void {
+    if (topicId === null || this.has(name, topicId)) return;
+    this.topicIds.set(name, topicId);
+    if (this.isNew) this.adopt([]);
+    if (this.unwritten !== null) this.unwritten += `${topicId} ${name}\n`;
+  }
+
+  remove(name: string): void {
+    if (this.topicIds.delete(name)) this.unwritten = null;
+  }
+
+  names(): string[] {
+    return [...this.topicIds.keys()];
+  }
+
+  /** Marks logs that the directory must have had, and ends `isNew`. */
+  adopt(logs: Iterable<readonly [name: string, topicId: string]>): void {
+    if (this.isNew) this.unwritten = null;
+    this.isNew = false;
+    for (const [name, topicId] of logs) this.add(name, topicId);
+  }
+
+  /** Resolves when all changes so far are durable; null if they are. Callers share the write that has not begun. */
+  save(): Promise<void> | null {
+    if (this.unwritten === "") return this.running;
+    this.next ??= Promise.allSettled([this.running]).then(() => {
+      this.next = null;
+      this.running = this.write().finally(() => {
+        this.running = null;
+      });
+      return this.running;
+    });
+    return this.next;
+  }
+
+  private text(): string {
+    return this.isNew ? NEW : Array.from(this.topicIds, ([name, topicId]) => `${topicId} ${name}\n`).join("");
+  }
+
+  private async write(): Promise<void> {
+    const { disk, path, files, failIfDisk } = this.host;
+    const isWhole = this.unwritten === null;
+    const text = this.unwritten ?? this.text();
+    this.unwritten = "";
+    try {
+      // The logs' directories come first. Otherwise a power loss could leave a mark whose log was never durable.
+      await files.syncDirectory(path);
+      if (isWhole) {
+        await putFile(disk, `${path}/${LOG_MARKS_FILE}`, text);
+        return await files.syncDirectory(path);
+      }
+      const file = disk.open(`${path}/${LOG_MARKS_FILE}`);
+      try {
+        disk.write(file, disk.sizeBytes(file), [utf8.encode(text)]);
+        await disk.sync(file);
+      } finally {
+        disk.close(file);
+      }
+    } catch (error) {
+      this.unwritten = null; // the file may end with a part of a line
+      failIfDisk(error);
+      throw error;
+    }
+  }
+}
