@@ -134,6 +134,17 @@ test.each([
   expect(exitCode).toBe(1);
 });
 
+test("--delete refuses a topic's name that also matches other topics as a pattern", async () => {
+  for (const name of ["shop.orders", "shop-orders"]) await run(`topics --create --topic ${name}`);
+  const left = async () => (await run("topics --list --topic shop.*")).stdout;
+  const { exitCode, stderr } = await run("topics --delete --topic shop.orders");
+  expect([exitCode, await left()]).toEqual([1, "shop-orders\nshop.orders\n"]);
+  expect(stderr).toContain("also matches shop-orders. To delete only that topic, use --topic 'shop[.]orders'");
+  await run("topics --delete --topic shop[.]orders");
+  expect(await left()).toBe("shop-orders\n");
+  expect((await run("topics --delete --topic shop.orders")).exitCode).toBe(0);
+});
+
 test("older spellings of flags work", async () => {
   const { stdout } = await run(`kafka-get-offsets -broker-list localhost:${port} -topic orders --time -1`);
   expect(stdout).toBe("orders:0:0\norders:1:0\n");

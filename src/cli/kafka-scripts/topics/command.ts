@@ -1,4 +1,5 @@
 /** kafka-topics: creates, lists, describes, grows and deletes topics. */
+import { firstNames } from "../../../../base/text.ts";
 import { ZERO_UUID } from "../../../../base/uuid.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import { alterConfigs } from "../../../client/admin/configs.ts";
@@ -100,11 +101,23 @@ export const command = tool({
     if (factor !== undefined) {
       return (await import("./replication-factor.ts")).changeFactor(client, names, factor, options, context);
     }
+    if (options.delete) checkNotAmbiguous(options.topic, names);
     if (options.delete) await deleteTopics(client, names);
     else if (options.partitions !== undefined) await grow(client, topics, options);
     if (options.zookeeper !== undefined) await finishAsWithZooKeeper(client, names, options, context);
   },
 });
+
+/** As a pattern, `shop.orders` also matches `shop-orders`, which Apache's tool deletes too. */
+function checkNotAmbiguous(pattern: string | undefined, names: readonly string[]): void {
+  const others = names.filter((name) => name !== pattern);
+  if (pattern === undefined || others.length === 0 || others.length === names.length) return;
+  throw new CommandFailed(
+    `Nothing was deleted: ${pattern} is a topic's name, but as a regular expression it also matches ` +
+      `${firstNames(others)}. To delete only that topic, use --topic '${pattern.replaceAll(".", "[.]")}'. To delete ` +
+      `all of them, use --topic '(${pattern})'.`,
+  );
+}
 
 /** With `--zookeeper`, `--alter` also changed configs, and each change was confirmed. */
 async function finishAsWithZooKeeper(
