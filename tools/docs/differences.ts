@@ -52,6 +52,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
   ],
   "Consumer groups": [
     "An offset's retention begins at its commit or when the last member that reads its topic leaves, whichever is later. Apache counts from the commit in consumer and streams groups, so a short stop can expire the offset of a quiet partition.",
+    "An offset commit that exceeds the batch size of `__consumer_offsets` gets INVALID_COMMIT_OFFSET_SIZE. Apache responds with UNKNOWN_SERVER_ERROR.",
     "Unless `offsets.retention.minutes` is set, a group's offsets outlast their retention while it has unread records, [within a limit](troubleshooting.md#offset-out-of-range-or-a-group-has-lost-its-offsets). Apache expires them, and the consumer then skips or repeats records.",
     "SyncGroup returns REBALANCE_IN_PROGRESS while the coordinator loads. Apache returns COORDINATOR_LOAD_IN_PROGRESS, which Java's consumer throws.",
     "Members that use the classic protocol in a consumer group rejoin the group when their topics change, even if no member uses the consumer protocol. Apache does so only after 4.4.",

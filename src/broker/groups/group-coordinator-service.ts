@@ -256,6 +256,7 @@ export class GroupCoordinatorService implements GroupCoordinator {
           commitOffsets(context, state, request, caller.apiVersion),
         ),
       (error) => commitError(request, error),
+      translateCommitError,
     );
   }
 
@@ -271,6 +272,7 @@ export class GroupCoordinatorService implements GroupCoordinator {
           shard.run(nowMs, (context, state) => commitOffsetsInTransaction(context, state, request, apiVersion)),
         ),
       (error) => commitError(request, error),
+      translateCommitError,
     );
   }
 
@@ -431,6 +433,12 @@ const loadSliceBytes = 256 * 1024;
 const DELETION_STEPS = 16;
 
 const untranslated = (error: ErrorName): ErrorName => error;
+
+/** Apache Kafka 4.4 responds with UNKNOWN_SERVER_ERROR (KAFKA-21583). */
+function translateCommitError(error: ErrorName): ErrorName {
+  const isTooLarge = error === "MESSAGE_TOO_LARGE" || error === "RECORD_LIST_TOO_LARGE";
+  return isTooLarge ? "INVALID_COMMIT_OFFSET_SIZE" : coordinatorError(error);
+}
 
 /** Consumers before 3.9 only retry an OffsetFetch after NOT_COORDINATOR. */
 function translateFetchError(error: ErrorName): ErrorName {

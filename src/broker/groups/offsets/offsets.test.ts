@@ -33,6 +33,13 @@ describe("OffsetCommit", () => {
     expect(world.describe()).toMatchObject({ groupState: "Empty", protocolType: "" });
   });
 
+  test("that is larger than a batch is rejected as such", async () => {
+    world.log.batchBytes = 1000;
+    const offsets = Object.fromEntries(Array.from({ length: 100 }, (_, n) => [`t${n}`, n]));
+    expect(new Set(await committed(offsets))).toEqual(new Set(["INVALID_COMMIT_OFFSET_SIZE"]));
+    expect(await world.fetch()).toEqual({});
+  });
+
   test("is visible once committed, also with requireStable", async () => {
     const result = world.commit({ t: 5 });
     world.clock.endTurn();
