@@ -11,6 +11,7 @@ export const CONFIG_POINTER_FILE = "odradek.config";
 export const DISK_SIZE_FILE = "odradek.disk-size";
 export const LOG_MARKS_FILE = "odradek.logs";
 export const JOINED_FILE = "odradek-joined.properties";
+export const USERS_PENDING_FILE = "odradek.users-pending";
 export const IMPORT_MANIFEST_FILE = "odradek.import.json";
 export const IMPORT_ORIGINAL_FILE = "odradek.import.original";
 export const COPY_MARK_FILE = "odradek.copy";
@@ -57,6 +58,8 @@ export const ownFiles: readonly StoredExtension[] = [
     purpose: "The logs that have had records in this directory, so that a missing one does not start empty." },
   { name: JOINED_FILE, since: "0.2", ...ignored,
     purpose: "Marks a broker that has joined its cluster through `zookeeper.connect`." },
+  { name: USERS_PENDING_FILE, since: "1.0", ...ignored,
+    purpose: "Marks a new broker in a container until it has imported the users of its ZooKeeper." },
   { name: IMPORT_MANIFEST_FILE, since: "1.0", ...ignored,
     purpose: "Lists the logs to which `odradek import-zookeeper` has added a topic id, for `--undo`." },
   { name: IMPORT_ORIGINAL_FILE, since: "1.0", ...ignored,

@@ -15,7 +15,7 @@ import {
 import { randomUuid } from "../../../base/uuid.ts";
 import type { UserScramCredentialRecord } from "../../../protocol/generated/records/metadata/user-scram-credential-record.ts";
 import { ignoreDiskFull } from "../../../storage/files/disk-full.ts";
-import { JOINED_FILE, SPARE_SPACE_FILE } from "../../../storage/files/own-files.ts";
+import { JOINED_FILE, SPARE_SPACE_FILE, USERS_PENDING_FILE } from "../../../storage/files/own-files.ts";
 import { LOCK_FILE } from "../../../storage/log-dir/log-dir.ts";
 import { LOST_DIRECTORIES_SETTING, lostDirectoryIds } from "../config/lost-directories.ts";
 import type { StaticConfig } from "../config/static-config.ts";
@@ -243,10 +243,9 @@ export function otherFilesIn(disk: Disk, directory: string): string[] {
 
 /** Empty, apart from what an interrupted format leaves, and from files that are not a node's. */
 export function isBlank(disk: Disk, directory: string): boolean {
-  const ours = [META_PROPERTIES_FILE, BOOTSTRAP_FILE, JOINED_FILE, SPARE_SPACE_FILE].flatMap((name) => [
-    name,
-    `${name}.tmp`,
-  ]);
+  const ours = [META_PROPERTIES_FILE, BOOTSTRAP_FILE, JOINED_FILE, SPARE_SPACE_FILE, USERS_PENDING_FILE].flatMap(
+    (name) => [name, `${name}.tmp`],
+  );
   return disk.list(directory).every((entry) => {
     const { name } = entry;
     if (isOtherFile(entry) || name.startsWith(".") || name === "lost+found" || ours.includes(name)) return true;

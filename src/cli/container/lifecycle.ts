@@ -19,7 +19,12 @@ import { namedFiles } from "./readable.ts";
 import { removeUnusedMountPoint } from "./volumes.ts";
 
 /** Drops privileges, and formats if the environment has more to store than a start would. Returns the cluster id. */
-export async function beforeStart(container: Container, config: StaticConfig, ports: Ports): Promise<string | null> {
+export async function beforeStart(
+  container: Container,
+  config: StaticConfig,
+  ports: Ports,
+  beforeFormat: () => Promise<void>,
+): Promise<string | null> {
   const { disk, logger, random } = ports;
   const { environment, defaultClusterId, initialControllers, scramUsers } = container;
   const configured = config.clusterId ?? container.clusterId;
@@ -31,6 +36,7 @@ export async function beforeStart(container: Container, config: StaticConfig, po
   removeUnusedMountPoint(directories);
   dropPrivileges(environment.ODRADEK_USER, directories, ports, namedFiles(config.originals));
   if (isFormatted(disk, config.metadataLogDir)) return configured;
+  await beforeFormat();
   if (configured === null && defaultClusterId !== null) {
     logger.warn(`CLUSTER_ID is not set: using ${defaultClusterId}, the default of the apache/kafka image.`);
   }

@@ -1,10 +1,13 @@
 /** `odradek start`: loads the configuration, starts a node, and shuts it down on a signal. */
 
 import { ListenError, type Logger, type Ports } from "../../../base/ports.ts";
+import { replaceFile } from "../../../storage/files/checkpoint.ts";
+import { USERS_PENDING_FILE } from "../../../storage/files/own-files.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import type { StaticConfig } from "../../broker/config/static-config.ts";
 import { refuseConfiguredDirectory } from "../../broker/identity/config-pointer.ts";
-import { allDirectories, isFormatted, refuseZooKeeperData } from "../../broker/identity/data-location.ts";
+import { allDirectories, refuseZooKeeperData } from "../../broker/identity/data-location.ts";
+import { makeDurableDirectory } from "../../broker/identity/format.ts";
 import { isEmptyDirectory, otherFilesIn } from "../../broker/identity/identity.ts";
 import { refuseImportedMember } from "../../broker/identity/imported.ts";
 import { isLoopback } from "../../common/config/endpoints.ts";
@@ -136,15 +139,24 @@ async function startInContainer(
 ): Promise<RunningNode> {
   const { afterStart, beforeStart } = await import("../container/lifecycle.ts");
   const { config, ports } = options;
-  const isNew = !isFormatted(ports.disk, config.metadataLogDir); // `beforeStart` may format it
-  const clusterId = await beforeStart(container, config, ports);
+  const { disk } = ports;
+  // The broker stays new until it has imported the users, even if this startup fails after formatting.
+  const pendingPath = `${config.metadataLogDir}/${USERS_PENDING_FILE}`;
+  const clusterId = await beforeStart(container, config, ports, async () => {
+    if (importUsers === undefined) return;
+    await makeDurableDirectory(disk, config.metadataLogDir);
+    await replaceFile(disk, pendingPath, "");
+  });
   const files = config.isBroker ? container.applied : null;
   const apply = files && (await import("../container/apply-files.ts")).prepareApply(files, config, ports);
   const beforeServing = async (services: Services): Promise<void> => {
     // Only a new node waits for this, because the ZooKeeper of an older one may be gone.
+    const isNew = disk.info(pendingPath) !== null;
     const imported = importUsers?.(services, isNew);
-    if (isNew) await imported;
-    else imported?.catch((failure: unknown) => ports.logger.error(sentenceOf(failure) ?? String(failure)));
+    if (!isNew) return void imported?.catch((failure) => ports.logger.error(sentenceOf(failure) ?? String(failure)));
+    await imported;
+    disk.unlink(pendingPath);
+    await disk.syncDirectory(config.metadataLogDir);
   };
   const node = await startNode({ ...options, clusterId, beforeServing });
   const stopAndThrow = async (failure: unknown): Promise<never> => {

@@ -114,6 +114,25 @@ test("a new broker imports the users of a foreign ZooKeeper, also if its directo
   expect(await started.command("configs --describe --entity-type users")).toContain("producer_byte_rate=1024");
 });
 
+test("a broker whose first start fails after formatting imports the users at its next start, and only then", async () => {
+  await startForeign();
+  const zk = await machine.session(port);
+  for (const path of ["/kafka", "/kafka/config", "/kafka/config/users"]) await zk.create(path);
+  const addUser = (name: string, rate: string) =>
+    zk.create(`/kafka/config/users/${name}`, JSON.stringify({ version: 1, config: { producer_byte_rate: rate } }));
+  await addUser("ann", "1024");
+  const busy = `listeners=PLAINTEXT://localhost:${port}`;
+  expect(await (await broker("b", busy)).refusal()).toContain("in use");
+  expect(existsSync(join(machine.folder.path, "b/meta.properties"))).toBe(true);
+  const started = await (await broker("b")).ready();
+  expect(await started.command("configs --describe --entity-type users")).toContain("producer_byte_rate=1024");
+  await started.stop();
+  await addUser("eve", "2048");
+  expect(await (await (await broker("b")).ready()).command("configs --describe --entity-type users")).not.toContain(
+    "eve",
+  );
+});
+
 test("with zookeeper.set.acl, only a new broker imports users, before it serves clients", async () => {
   await machine.endpoint("zk", endpointLines).ready();
   const addUser = (name: string) =>

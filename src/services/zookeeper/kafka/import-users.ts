@@ -15,7 +15,7 @@ import { parseJson } from "./json.ts";
 export interface UserImport {
   readonly client: ZooKeeperClient;
   readonly chroot: string;
-  /** The broker's directories have just been formatted. */
+  /** The broker has not served clients yet. */
   readonly isNew: boolean;
   /** `zookeeper.set.acl`: Apache's broker would have closed these znodes to anonymous clients at its first startup. */
   readonly protectsZnodes: boolean;
