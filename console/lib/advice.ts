@@ -8,6 +8,7 @@ const rewordings: readonly (readonly [theirs: RegExp, ours: string])[] = [
   [/, add force=true\./, `, tick “${FORCE_LABEL}”.`],
   [/Promote them, or delete with --force, which fails them over/, "Use Promote or Fail over first"],
   [/or promote with --force/, "or tick “Also while the source is being written”"],
+  [/Undo them with --consistent/, "To undo them, tick “Also if the recovery point is out of date”"],
   [/With --truncate this cluster/, "With “Truncate and resume” this cluster"],
   [/With --force it keeps them/, "With “Keep them” it keeps them"],
   [/with odradek mirror resume \S+ --force/, "with “Resume all”"],

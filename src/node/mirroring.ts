@@ -5,6 +5,7 @@ import { KafkaError } from "../../protocol/errors.ts";
 import type { AnyApi } from "../broker/apis/handler/api.ts";
 import { hasMirrorTopics } from "../broker/metadata/state-topics.ts";
 import { MIRROR_STATE } from "../broker/metadata/topic-names.ts";
+import { holdLimitMs } from "../broker/txn/hold.ts";
 import { mirrorApis } from "../services/mirror/apis.ts";
 import type { MirrorService } from "../services/mirror/service.ts";
 import { loggingAs } from "./components.ts";
@@ -52,10 +53,10 @@ export function prepareMirroring(
     recoveryPoint: (request, mayDescribe) =>
       loadPoints().servePoint(services, peers, pointClient, request, mayDescribe),
     async fromPeer(request) {
-      const { holdsTransactions } = (request ?? {}) as { readonly holdsTransactions?: unknown };
+      const { holdsTransactions, neededMs } = (request ?? {}) as Record<string, unknown>;
       if (holdsTransactions === undefined) return started().fromPeer(request);
       const { hold } = services.transactions;
-      return holdsTransactions ? hold.begin(services.config.get("odradek.recovery.point.hold.ms")) : hold.end();
+      return holdsTransactions ? hold.begin(holdLimitMs(services.config, Number(neededMs))) : hold.end();
     },
     lags: () => service?.lags() ?? [],
     health: () => service?.health() ?? [],

@@ -226,7 +226,7 @@ export function CutOver({ name, action }: { name: string; action: "promote" | "f
     const body = {
       topics: form.topics || undefined,
       force: "force" in form || undefined,
-      consistent: "plain" in form ? false : undefined,
+      consistent: "plain" in form ? false : "consistent" in form || undefined,
     };
     const {
       topics,
@@ -275,6 +275,7 @@ export function CutOver({ name, action }: { name: string; action: "promote" | "f
         <Check name="force" label="Also while the source is being written" />
       ) : (
         <>
+          <Check name="consistent" label="Also if the recovery point is out of date" />
           <Check name="plain" label="Keep every copied commit, although a transaction may then be half visible" />
           <Input label="Type its name to confirm" name="name" placeholder={name} />
         </>

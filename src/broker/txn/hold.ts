@@ -1,8 +1,18 @@
 /** Delays the requests that would change a transaction, while a recovery point is read (ADR 88). */
 import type { Cancel, Clock } from "../../../base/ports.ts";
+import type { LiveConfig } from "../config/live.ts";
 
 /** After a hold, none begins for this many times its length. So producers wait for at most 5 % of the time. */
 const REST_FACTOR = 19;
+
+const SETTING = "odradek.recovery.point.hold.ms";
+const LIMIT_MS_MAX = 5_000;
+
+/** A hold that ends before the point is read is of no use. So it gets the time that it needs, unless a limit is set. */
+export function holdLimitMs(config: Pick<LiveConfig, "get" | "texts">, neededMs: number): number {
+  const limitMs = config.get(SETTING);
+  return config.texts.has(SETTING) || !(neededMs > limitMs) ? limitMs : Math.min(neededMs, LIMIT_MS_MAX);
+}
 
 export class TransactionHold {
   /** Resolves when the hold ends; null without one. */

@@ -84,7 +84,8 @@ test.each(seedsOf(seedCount(3, 24)))(
       const killed = seed % 3 === 2 ? null : killWhileUndoing(sites, () => isOver);
       let report = null;
       await sites.until("the failover ends", async () => {
-        report = await b.mirror({ action: "failover", name });
+        // A paused topic holds the point back, which the operator must accept.
+        report = await b.mirror({ action: "failover", name, consistent: seed % 2 === 1 || undefined });
         return true;
       });
       isOver = true;

@@ -256,7 +256,7 @@ export const ownRows = [
     doc: "HOST:PORT on which a broker serves the schema registry alone, such as localhost:8081, with the security of the HTTP gateway. The gateway serves the registry too, so by default no port is bound." },
   { name: "odradek.recovery.point.hold.ms", type: "int", default: 250, min: 0, max: 5_000, importance: "low",
     dynamic: "cluster-wide", status: "works",
-    doc: "How long transactions may wait while a mirror or a backup takes a recovery point of this cluster. They wait for at most 5 % of the time. With 0 they never do, and a busy cluster may get no recovery points." },
+    doc: "How long transactions may wait while a mirror or a backup takes a recovery point of this cluster. Unless this is set, they wait longer if reading a point takes longer, up to 5 seconds. They wait for at most 5 % of the time. With 0 they never do, and a busy cluster may get no recovery points." },
   { name: "odradek.set.aside.bytes", type: "long", default: -1, min: -1, importance: "low",
     dynamic: "cluster-wide", status: "works",
     doc: "Space in each log directory for the records that a follower truncates because its leader lacks them; -1 is a tenth of the disk. A replica whose committed records do not fit stays out of the ISR. With 0 they are deleted, as in Apache Kafka." },

@@ -309,7 +309,7 @@ export const command: ToolGroup = {
         ...dryRun,
         consistent: {
           conflicts: ["topics"],
-          help: "Go to the last recovery point, and undo later transactions. This is the default if the topics have transactions.",
+          help: "Go to the last recovery point, and undo later transactions. This is the default if the topics have transactions and that point is recent.",
         },
         plain: {
           conflicts: ["consistent"],

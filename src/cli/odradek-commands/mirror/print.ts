@@ -107,7 +107,13 @@ function choiceLines(consistent: DryRun["consistent"]): string[] {
     "obstacles" in consistent
       ? ["A failover with --consistent would be refused:", ...consistent.obstacles.map((each) => `  ${each}`)]
       : ["A failover with --consistent keeps all records outside transactions.", ...recoveryLines(consistent)];
-  return ["", plain, ...exact, "Without either flag, the failover is consistent if the topics have transactions.", ""];
+  return [
+    "",
+    plain,
+    ...exact,
+    "Without either flag, the failover is consistent if the topics have transactions, and refused if the recovery point is out of date.",
+    "",
+  ];
 }
 
 export function dryRunLines({ differences, obstacles, warnings, consistent }: DryRun): string[] {

@@ -120,7 +120,8 @@ export async function failOver(
   const isWhole = command.topics === undefined;
   const chosen: TopicImage[] = selected(mirror, command.topics);
   const isAbandoned = isForced && mirror.rollback?.stage === "undoing";
-  if (command.consistent ?? (await needsRollback(mirror, chosen, isWhole))) await beginRollback(mirror, timeoutMs);
+  if (command.consistent ?? (await needsRollback(mirror, chosen, isWhole)))
+    await beginRollback(mirror, timeoutMs, command.consistent === true);
   else if (isAbandoned || mirror.rollback?.stage === "keeping") await abandonRollback(mirror);
   const survey = await mirror.survey();
   const halted = haltedCopies(mirror, chosen, survey);

@@ -16,9 +16,11 @@ const PENDING_MAX = 16;
 const STALLED_MS_MAX = 3_600_000;
 /** A longer time between two attempts is an outage of the source, in which the point must stay. */
 const ROUND_MS_MAX = 60_000;
+/** It allows for a few rounds, and for the clocks of two clusters. */
+const STALE_MS = 30_000;
 const BUSY =
   "Transactions committed during every attempt. An Odradek source holds them for a moment, if the mirror's principal " +
-  "has Describe on its cluster. If it has, raise odradek.recovery.point.hold.ms there.";
+  "has Describe on its cluster. If it has, and odradek.recovery.point.hold.ms is set there, remove that.";
 
 interface PendingPoint {
   readonly point: MirrorPoint;
@@ -133,6 +135,29 @@ export class RecoveryPoints {
     const lacking = later.length < 2 ? [] : this.#lackingTopics(later.at(-2) as PendingPoint, survey);
     const waiting = lacking.length === 0 ? null : `The next one waits for the copy of ${firstNames(lacking)}.`;
     return { timeMs: point?.timeMs ?? null, ageSeconds: this.ageSeconds(point), problem: this.#failure ?? waiting };
+  }
+
+  /**
+   * Why the point is much older than the copy, or null. The point of a healthy mirror is some seconds older, however
+   * long ago the source was lost.
+   */
+  staleReason(point: MirrorPoint, survey: Survey): string | null {
+    const { context, name } = this.#mirror;
+    const newest = this.#pending.at(-1);
+    const lacking = new Set(newest === undefined ? [] : this.#lackingTopics(newest, survey));
+    const held: string[] = [];
+    let copiedMs = 0;
+    for (const [topic, statuses] of survey) {
+      const row = context.state.get("topic", name, topic);
+      const reason = (row?.pause ?? statuses.find((each) => each?.halt)?.halt)?.reason;
+      // No point lacks the records of a topic that is paused but idle, or that the source has deleted.
+      const mayBeHarmless = reason === "operator" || reason === "removed";
+      if (reason !== undefined && (lacking.has(topic) || !mayBeHarmless)) held.push(topic);
+      for (const each of [row, ...statuses]) copiedMs = Math.max(copiedMs, each?.caughtUpMs ?? 0);
+    }
+    if (held.length > 0) return `it waits for ${firstNames(held)}, whose copy is paused`;
+    const behindMs = copiedMs - point.timeMs;
+    return behindMs > STALE_MS ? `it is ${Math.round(behindMs / 1_000)} s older than the latest copied records` : null;
   }
 
   ageSeconds(point: MirrorPoint | null): number | null {

@@ -4,6 +4,7 @@
  */
 import { assert } from "../../../../base/assert.ts";
 import { inParallelUntilFailure } from "../../../../base/parallel.ts";
+import { firstNames } from "../../../../base/text.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import { isoTime } from "../../../common/json/iso-time.ts";
 import { writeOffsets } from "../../cluster-state/offsets.ts";
@@ -11,9 +12,9 @@ import { LOCAL_REQUESTS, policyViolation, waitFor } from "../context.ts";
 import { isStopped } from "../controller.ts";
 import type { UndoneTail } from "../leader/requests.ts";
 import { row } from "../state.ts";
-import { usablePoint } from "../stored-point.ts";
+import { type MirrorPoint, usablePoint } from "../stored-point.ts";
 import type { Recovery } from "../types.ts";
-import type { Mirror } from "./mirror.ts";
+import type { Mirror, Survey } from "./mirror.ts";
 import { planRollback, type RollbackPlan, recoveryOf } from "./rollback-plan.ts";
 
 const refusal = (reasons: readonly string[]): KafkaError =>
@@ -36,15 +37,33 @@ async function checkedPlan(mirror: Mirror, isFinal: boolean, timeoutMs: number):
   return plan;
 }
 
-/** Fixes the recovery point. @throws POLICY_VIOLATION while the mirror still copies */
-export async function beginRollback(mirror: Mirror, timeoutMs: number): Promise<void> {
+/** Without a flag, a failover undoes only the last seconds. @throws POLICY_VIOLATION */
+function checkIsRecent(mirror: Mirror, point: MirrorPoint, plan: RollbackPlan, survey: Survey): void {
+  const reason = plan.tails.length === 0 ? null : mirror.points.staleReason(point, survey);
+  if (reason === null) return;
+  const ranges = recoveryOf(mirror, point.timeMs, plan).undone.map(
+    (each) => `${each.topic}-${each.partition} (offsets ${each.from} to ${each.to - 1})`,
+  );
+  throw policyViolation(
+    `The recovery point of ${isoTime(point.timeMs)} is out of date: ${reason}. A consistent failover would undo the later commits in ${firstNames(ranges)}. Nothing was changed. Undo them with --consistent, or accept half a transaction with --plain.`,
+  );
+}
+
+/**
+ * Fixes the recovery point. `isChosen`: the operator has asked for a consistent failover.
+ * @throws POLICY_VIOLATION while the mirror still copies
+ */
+export async function beginRollback(mirror: Mirror, timeoutMs: number, isChosen: boolean): Promise<void> {
   const { context, name } = mirror;
   if (mirror.rollback !== undefined) return;
   if (mirror.topics().some((topic) => isStopped(context.image(), topic.name)))
     throw refusal(["A promotion or a plain failover has begun."]);
-  await mirror.points.advance(await mirror.survey());
-  await checkedPlan(mirror, false, timeoutMs);
-  const timeMs = usablePoint(context.state, name)?.timeMs as number;
+  const survey = await mirror.survey();
+  await mirror.points.advance(survey);
+  const plan = await checkedPlan(mirror, false, timeoutMs);
+  const point = usablePoint(context.state, name) as MirrorPoint;
+  if (!isChosen) checkIsRecent(mirror, point, plan, survey);
+  const { timeMs } = point;
   await context.state.write([row("rollback", name, "", { stage: "keeping", timeMs, problems: [] })]);
 }
 

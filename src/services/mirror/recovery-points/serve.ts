@@ -8,6 +8,7 @@ import type { MayDescribe } from "../../../broker/apis/handler/mirrors.ts";
 import type { Services } from "../../../broker/apis/handler/services.ts";
 import type { Peers } from "../../../broker/internode/peers.ts";
 import { unfencedBrokerIds } from "../../../broker/metadata/topic-view.ts";
+import { holdLimitMs } from "../../../broker/txn/hold.ts";
 import type { Client } from "../../../client/client.ts";
 import { offsetsWithin } from "../../cluster-state/offsets.ts";
 import { checkedScope } from "../validate.ts";
@@ -18,21 +19,25 @@ type PointHost = Pick<Services, "nodeId" | "clock" | "config" | "image" | "trans
 const TIMEOUT_MS = 2_000;
 /** Before each attempt, the last commits get this long to write their markers. */
 const MARKERS_MS = 2;
+/** Those commits may spoil the first attempt, and the load varies. */
+const ATTEMPTS_PER_HOLD = 4;
 
 async function readWhileHolding(
   services: PointHost,
   peers: Peers,
   client: Client,
   scope: PointScope,
+  attemptMs: number,
 ): Promise<RecoveryPoint | null> {
   const { nodeId, clock, config, image, transactions } = services;
-  const limitMs = config.get("odradek.recovery.point.hold.ms");
+  const neededMs = ATTEMPTS_PER_HOLD * attemptMs;
+  const limitMs = holdLimitMs(config, neededMs);
   if (!transactions.hold.begin(limitMs)) return null;
   const deadlineMs = clock.ticksMs() + limitMs;
   const others = unfencedBrokerIds(image()).filter((id) => id !== nodeId);
   const options = { clientId: `broker-${nodeId}-transaction-hold`, timeoutMs: TIMEOUT_MS };
   const send = (holdsTransactions: boolean): Promise<unknown> =>
-    Promise.allSettled(others.map((id) => peers.send(id, MirrorPeer, { holdsTransactions }, 0, options)));
+    Promise.allSettled(others.map((id) => peers.send(id, MirrorPeer, { holdsTransactions, neededMs }, 0, options)));
   try {
     await send(true);
     let point: RecoveryPoint | null = null;
@@ -59,7 +64,10 @@ export async function servePoint(
   const client = openClient(TIMEOUT_MS);
   try {
     await checkSeesTransactions(client);
-    const point = (await tryReadPoint(client, scope)) ?? (await readWhileHolding(services, peers, client, scope));
+    const startMs = services.clock.ticksMs();
+    const point =
+      (await tryReadPoint(client, scope)) ??
+      (await readWhileHolding(services, peers, client, scope, services.clock.ticksMs() - startMs));
     if (point === null) return null;
     const topics = point.topics.filter(({ name }) => mayDescribe("TOPIC", name));
     const groups = point.groups.filter(({ groupId }) => mayDescribe("GROUP", groupId));
