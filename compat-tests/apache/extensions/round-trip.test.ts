@@ -8,7 +8,12 @@ import { writeJoined } from "../../../src/broker/identity/joined.ts";
 import { partitionOf } from "../../../src/broker/metadata/image.ts";
 import { committedOffsets } from "../../../src/client/admin/groups.ts";
 import { parseProperties } from "../../../src/common/files/properties.ts";
-import { IMPORT_MANIFEST_FILE, IMPORT_ORIGINAL_FILE, JOINED_FILE, USERS_PENDING_FILE } from "../../../storage/files/own-files.ts";
+import {
+  IMPORT_MANIFEST_FILE,
+  IMPORT_ORIGINAL_FILE,
+  JOINED_FILE,
+  USERS_PENDING_FILE,
+} from "../../../storage/files/own-files.ts";
 import { AUTHORIZER } from "../../../tests/harness/apply.ts";
 import { startCluster } from "../../../tests/harness/cluster.ts";
 import { launch } from "../../../tests/harness/launch.ts";
@@ -134,7 +139,8 @@ describe.skipIf(!apacheAvailable())("a round trip through Apache Kafka", () => {
     await node.stop();
     await interruptRepairs(node.directory);
     await writeJoined(ports.disk, [node.directory], { clusterId: "cluster", nodeId: 1 });
-    for (const name of [IMPORT_MANIFEST_FILE, IMPORT_ORIGINAL_FILE, USERS_PENDING_FILE]) writeFileSync(`${node.directory}/${name}`, name);
+    for (const name of [IMPORT_MANIFEST_FILE, IMPORT_ORIGINAL_FILE, USERS_PENDING_FILE])
+      writeFileSync(`${node.directory}/${name}`, name);
     await throughApache(node, async (apache) => {
       await write(apache, "diverged", ["later"]);
       const partitions = [{ topic: "diverged", partition: 0, offset: 101 }];
