@@ -301,6 +301,8 @@ for (const holds of [true, false])
       const hosts = a.nodes.map(({ host }) => host);
       for (const [n, host] of hosts.entries())
         network.setDistance([host], hosts.slice(n + 1), { roundTripMs: 14, bytesPerSecond: 1e8 });
+      // A mirror right beside the brokers could read a point between two commits.
+      sites.setDistance({ roundTripMs: 14, bytesPerSecond: 1e8 });
       await commit(a, "g", 0);
       let isRunning = true;
       const producers = ["x", "y", "z"].map(async (id) => {
