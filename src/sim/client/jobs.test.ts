@@ -188,7 +188,8 @@ describe("with concurrency", () => {
     const member = await s.start({ config, concurrency: 32, eachMessage });
     await s.send(["poison", "p-later", ...numbered("", 498)]);
     await s.sleep(40_000);
-    expect([member.seen.length, member.crashes, countOf(member, "GROUP_JOIN")]).toEqual([498, [], 1]);
+    expect([member.seen.length, countOf(member, "GROUP_JOIN")]).toEqual([498, 1]);
+    expect(member.crashes.map(({ restart }) => restart)).toEqual(Array(asked).fill(true));
     expect(calls - 498).toBeWithin(7, 10);
     expect(asked).toBeWithin(1, 4);
     isFixed = true;

@@ -21,7 +21,7 @@ for (const [protocol, config] of Object.entries(groupProtocols)) {
       expect(second.lines.join()).toContain("Offsets 1 to 1 of t-0 were deleted before they were read");
     }));
 
-  test(`${protocol}: commitOffsets refuses a partition that another member has taken, and commits the rest`, () =>
+  test(`${protocol}: commitOffsets leaves out a partition that another member has taken, and commits the rest`, () =>
     Scenario.run(async (s) => {
       for (const partition of [0, 1]) await s.send(numbered("v", 100), partition);
       const first = await s.start({ config, autoCommit: false });
@@ -29,8 +29,11 @@ for (const [protocol, config] of Object.entries(groupProtocols)) {
       await s.until(() => [first, second].every(({ consumer }) => consumer.assignment().length === 1));
       const [[kept], [taken]] = [first.consumer.assignment(), second.consumer.assignment()];
       await second.consumer.commitOffsets([{ ...taken, offset: "100" }]);
-      const late = first.consumer.commitOffsets([kept, taken].map((each) => ({ ...each, offset: "10" })));
-      expect(await late.catch((error) => error)).toMatchObject({ type: "ILLEGAL_GENERATION" });
+      const events = [];
+      first.consumer.on(first.consumer.events.COMMIT_OFFSETS, ({ payload }) => events.push(payload.topics));
+      await first.consumer.commitOffsets([kept, taken].map((each) => ({ ...each, offset: "10" })));
+      expect(events).toEqual([[{ topic: "t", partitions: [{ partition: kept.partition, offset: "10" }] }]]);
+      expect(first.lines.join()).toContain(`t-${taken.partition} were not committed`);
       expect([await s.committed(kept.partition), await s.committed(taken.partition)]).toEqual([10, 100]);
     }));
 }

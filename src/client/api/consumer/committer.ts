@@ -1,5 +1,4 @@
 /** When a public consumer commits, and what the application learns of it. */
-import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Client } from "../../client.ts";
 import type { NextPosition } from "../../consumer/commit-queue.ts";
 import { deletedTopicError } from "../../consumer/committed-offsets.ts";
@@ -77,26 +76,36 @@ export class Committer {
 
   /**
    * Offsets that the application names. They belong to the topics whose messages it was given last. The coordinator
-   * does not check who owns a partition, so an offset of another member's partition is refused here. The others count.
+   * does not check who owns a partition, so an offset of another member's partition is left out here.
+   *
+   * An application that collects offsets names such a partition in every later commit, and also one of a deleted topic.
+   * If the call rejected for those, its handler would never succeed again.
+   * @throws KafkaJSProtocolError if nothing was committed because of a deleted topic
    */
   async commitGiven(offsets: readonly NextOffset[]): Promise<void> {
     const { group } = this.#options;
-    const deleted = group.ownedOf(offsets).find(({ hasReadDeletedTopic }) => hasReadDeletedTopic);
-    if (deleted !== undefined) throw deletedTopic(deleted.feed.topic);
-    const positions = offsets.map((each) => group.commits.positionOf(each));
+    const isDeleted = (each: NextOffset): boolean => group.owned.get(partitionName(each))?.hasReadDeletedTopic === true;
+    const deleted = offsets.filter(isDeleted);
+    const positions = offsets.filter((each) => !isDeleted(each)).map((each) => group.commits.positionOf(each));
     // The delayed commit of an earlier batch goes first, or it would replace these offsets.
     if (this.#isScheduled) void this.commitResolved();
-    let refused: NextPosition[] = [];
-    await this.#inTurn(() => {
+    let own: NextPosition[] = [];
+    const rejected = await this.#commit(() => {
       const current = positions.filter((each) => !this.#isOfRetriedMessage(each));
-      refused = current.filter((each) => this.#isOfOtherMember(each));
-      const own = current.filter((each) => !this.#isOfOtherMember(each));
+      const foreign = current.filter((each) => this.#isOfOtherMember(each));
+      this.#warnOfUncommitted(foreign, "the consumer does not own these partitions");
+      own = current.filter((each) => !this.#isOfOtherMember(each));
       for (const owned of group.ownedOf(own)) owned.yieldToGivenOffset();
       return own;
     });
-    if (refused.length === 0) return;
-    const message = `The offsets of ${refused.map(partitionName).join(", ")} were not committed: the consumer does not own these partitions.`;
-    throw protocolError(new KafkaError("ILLEGAL_GENERATION", message));
+    deleted.push(...rejected);
+    if (deleted[0] !== undefined && rejected.length === own.length) throw deletedTopic(deleted[0].topic);
+    this.#warnOfUncommitted(deleted, "their topic was deleted after its messages were read");
+  }
+
+  #warnOfUncommitted(offsets: readonly NextOffset[], reason: string): void {
+    if (offsets.length === 0) return;
+    this.#options.connection.warn(`The offsets of ${offsets.map(partitionName).join(", ")} were not committed: ${reason}.`);
   }
 
   #isOfOtherMember(given: NextOffset): boolean {
@@ -176,16 +185,20 @@ export class Committer {
     }));
   }
 
-  /** `positions` is read when it is this commit's turn. */
   async #inTurn(positions: () => readonly NextPosition[]): Promise<void> {
+    const [rejected] = await this.#commit(positions);
+    if (rejected !== undefined) throw deletedTopic(rejected.topic);
+  }
+
+  /** `positions` is read when it is this commit's turn. Resolves with those of deleted topics. */
+  #commit(positions: () => readonly NextPosition[]): Promise<NextPosition[]> {
     const { client, group } = this.#options;
     const begin = (): readonly NextPosition[] => {
       this.resolvedCount = 0;
       this.#lastMs = client.ports.clock.ticksMs();
       return positions();
     };
-    const [rejected] = await group.commits.commit(begin, Math.min(client.requestTimeoutMs, COMMIT_TIMEOUT_MS));
-    if (rejected !== undefined) throw deletedTopic(rejected.topic);
+    return group.commits.commit(begin, Math.min(client.requestTimeoutMs, COMMIT_TIMEOUT_MS));
   }
 
   #failed(failure: unknown): void {

@@ -161,14 +161,17 @@ export class GroupSession implements Session, HandlerHost {
     return Math.min(this.#renewedUntilMs, this.#revocationLimitMs);
   }
 
+  get lastHeartbeatMs(): number {
+    return this.#renewedUntilMs - this.#group.settings.sessionTimeoutMs;
+  }
+
   get lastOutageMs(): number {
     return this.#group.coordinator.lastOutageMs;
   }
 
   outageLasts(): void {
     if (!this.isRunning) return;
-    const lastHeartbeatMs = this.#renewedUntilMs - this.#group.settings.sessionTimeoutMs;
-    const isCutOff = this.client.ports.clock.ticksMs() - lastHeartbeatMs >= this.client.retryTimeoutMs;
+    const isCutOff = this.client.ports.clock.ticksMs() - this.lastHeartbeatMs >= this.client.retryTimeoutMs;
     // Otherwise a handler has reported it, whose producer may even use another cluster.
     if (isCutOff || this.#group.hasUnreadablePartition) this.#events.outageBegan();
   }
@@ -200,7 +203,7 @@ export class GroupSession implements Session, HandlerHost {
     if (shutdownTimeoutMs !== null) this.#deadline.start(this.client, shutdownTimeoutMs);
   }
 
-  /** When a service is down, every message fails. `restartOnFailure` is called as often as restarts would call it. */
+  /** When a service is down, every message fails. CRASH is emitted only as often as restarts would emit it. */
   reportFailure(error: Error): void {
     const { logger, ports, retry } = this.connection;
     if (!this.isRunning || ports.clock.ticksMs() < this.#nextFailureReportMs) return;
@@ -213,6 +216,7 @@ export class GroupSession implements Session, HandlerHost {
     );
     void this.#onFailure(error).then(() => {
       this.#nextFailureReportMs = ports.clock.ticksMs() + retry.totalMs;
+      if (this.isRunning) this.#events.crashedInPlace(error);
     });
   }
 

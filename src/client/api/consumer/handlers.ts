@@ -31,6 +31,8 @@ export interface HandlerHost {
   readonly hasFailed: boolean;
   /** No handler starts after this time, because the coordinator may give the partitions to another member. */
   readonly sessionEndMs: number;
+  /** When the last heartbeat was sent that the coordinator has accepted. */
+  readonly lastHeartbeatMs: number;
   /** When the group's coordinator was last unavailable. */
   readonly lastOutageMs: number;
   setPaused(owned: OwnedPartition, isPaused: boolean): void;
@@ -40,7 +42,7 @@ export interface HandlerHost {
   hold(owned: OwnedPartition, work: Promise<unknown>): void;
   /** The messages that were taken from the partition's feed are processed or given back. */
   handled(owned: OwnedPartition): void;
-  /** Ends the session only if the application's `restartOnFailure` says so. */
+  /** Emits CRASH. It ends the session only if the application's `restartOnFailure` says so. */
   reportFailure(error: Error): void;
   /** Ends the session. */
   fail(failure: unknown): void;
@@ -88,30 +90,56 @@ export function causesOf(error: Error): (Error & { readonly retriable?: boolean 
 
 const typeOf = (error: unknown): string => (error instanceof KafkaJSProtocolError ? error.type : "");
 
-/** A call of this library has given up on the cluster. A topic that does not exist is no outage. */
+/** Kafka marks these as retriable, but no wait changes them. */
+const lastingErrors = new Set(["UNKNOWN_TOPIC_OR_PARTITION", "CORRUPT_MESSAGE"]);
+
+/** A call of this library has given up on the cluster. */
 const isOutageError = (error: Error): boolean =>
-  error instanceof KafkaJSNumberOfRetriesExceeded && typeOf(error.cause) !== "UNKNOWN_TOPIC_OR_PARTITION";
+  error instanceof KafkaJSNumberOfRetriesExceeded && !lastingErrors.has(typeOf(error.cause));
 
-/** The schema registry is down, or rejects the application's credentials. Its client is not imported: it loads HTTP. */
-const isRegistryOutage = (error: Error & { readonly isRegistryOutage?: boolean }): boolean =>
-  error.isRegistryOutage === true;
+/** The flags of `RegistryRequestError`. The registry's client is not imported, because it loads HTTP. */
+type RegistryError = Error & { readonly isRegistryOutage?: boolean; readonly isRegistryMisconfigured?: boolean };
 
-/** The handler has failed because of an outage, a rebalance or a deleted topic, and not because of its message. */
-export function isClusterFailure(error: Error): boolean {
-  if (error instanceof HandlerTimeoutError) return error.wasInOutage;
-  return causesOf(error).some(
-    (each) => isOutageError(each) || isRegistryOutage(each) || tooLateErrors.has(typeOf(each)),
-  );
+/**
+ * What a handler's failure is due to. Only an "outage" can end by itself. "setup" is a wrong URL or wrong credentials
+ * for the schema registry, and "lateCommit" a commit after a rebalance or for a deleted topic.
+ */
+export function blameFor(error: Error): "message" | "outage" | "setup" | "lateCommit" {
+  if (error instanceof HandlerTimeoutError) return error.wasInOutage ? "outage" : "message";
+  const causes: RegistryError[] = causesOf(error);
+  if (causes.some((each) => isOutageError(each) || each.isRegistryOutage === true)) return "outage";
+  if (causes.some((each) => each.isRegistryMisconfigured === true)) return "setup";
+  return causes.some((each) => tooLateErrors.has(typeOf(each))) ? "lateCommit" : "message";
+}
+
+/** The handler has not failed because of its message. */
+export const isClusterFailure = (error: Error): boolean => blameFor(error) !== "message";
+
+/** The failures of one message, or of a partition's current one. */
+export interface Attempts {
+  /** Those in a row that count toward `retry.retries`. */
+  failures: number;
+  /** When the commit of the message at this offset first came too late. */
+  firstLate: { readonly offset: number; readonly atMs: number } | null;
 }
 
 /**
- * Logs a handler's failure, and counts it in `attempts` if it may be the message's fault. Returns the delay before the
+ * A rebalance explains late commits until the coordinator has accepted a later heartbeat. If they go on after that, the
+ * handler names offsets that it can never commit.
+ */
+function mayBeRebalancing(host: HandlerHost, attempts: Attempts, offset: number): boolean {
+  if (attempts.firstLate?.offset !== offset) attempts.firstLate = { offset, atMs: host.client.ports.clock.ticksMs() };
+  return host.lastHeartbeatMs <= attempts.firstLate.atMs;
+}
+
+/**
+ * Logs a handler's failure, and counts it in `attempts` unless it can end by itself. Returns the delay before the
  * message is handed out again, or null if the failure ends the session.
  */
 export function handlerFailed(
   host: HandlerHost,
   { owned, offset }: Pick<RunningHandler, "owned" | "offset">,
-  attempts: { failures: number },
+  attempts: Attempts,
   failure: unknown,
 ): number | null {
   const { logger, retry, ports } = host.connection;
@@ -124,14 +152,16 @@ export function handlerFailed(
     offset: String(offset),
     stack: error.stack,
   });
-  if (isClusterFailure(error)) {
+  const blame = blameFor(error);
+  if (blame === "lateCommit" && mayBeRebalancing(host, attempts, offset)) return retry.delayMs(0, ports.random);
+  if (blame === "outage") {
     const outage = causes.find(isOutageError);
     if (outage !== undefined) host.client.onLongOutage?.(outage);
     // A call to the cluster has already waited before it failed, but one to the registry has not.
-    return retry.delayMs(causes.some(isRegistryOutage) ? REGISTRY_DELAY_STEP : 0, ports.random);
+    return retry.delayMs(causes.some((each: RegistryError) => each.isRegistryOutage) ? REGISTRY_DELAY_STEP : 0, ports.random);
   }
   // As in kafkajs, a first cause that is retriable outweighs the errors that wrap it.
-  const isFinal = causes[0]?.retriable === false || isProgramError(causes);
+  const isFinal = blame === "message" && (causes[0]?.retriable === false || isProgramError(causes));
   if (isFinal && causes.at(-1)?.retriable !== true) host.fail(new KafkaJSNonRetriableError(error, { cause: error }));
   else if (attempts.failures >= retry.retries && host.config.concurrency === undefined)
     host.fail(retry.exceeded(error));

@@ -9,7 +9,7 @@ import { partitionName } from "../../topic-partitions.ts";
 import { asBuffer } from "../bytes.ts";
 import type { ConsumerRunConfig, EachMessagePayload } from "../types/consumer.ts";
 import { Cancellation, callHandler } from "./handler-call.ts";
-import { type Dispatcher, type HandlerHost, handlerFailed, readFailed } from "./handlers.ts";
+import { type Attempts, type Dispatcher, type HandlerHost, handlerFailed, readFailed } from "./handlers.ts";
 import { messageOf } from "./messages.ts";
 import type { OwnedPartition } from "./owned-partition.ts";
 
@@ -28,14 +28,13 @@ const BUFFER_MEMORY_BYTES = 32 << 20;
  */
 const CATCH_UP_MS = 5_000;
 
-interface Call extends Keyed {
+interface Call extends Keyed, Attempts {
   readonly owned: OwnedPartition;
   readonly offset: number;
   readonly sizeBytes: number;
   /** Null once it is finished, so that it keeps no fetch response in memory. */
   record: ConsumerRecord | null;
   progressMs: number;
-  failures: number;
   /** Of its current attempt. */
   cancellation: Cancellation;
 }
@@ -224,6 +223,7 @@ export class KeyDispatcher implements Dispatcher {
       record: isHeldUp || !isDue ? copyOf(record) : record,
       progressMs: 0,
       failures: 0,
+      firstLate: null,
       cancellation: new Cancellation(),
     });
   }

@@ -1,5 +1,6 @@
 /** A partition of a public consumer: its progress, and whether its handlers may run. No I/O. */
 import { PartitionProgress } from "../../consumer/partition-progress.ts";
+import type { Attempts } from "./handlers.ts";
 
 export class OwnedPartition extends PartitionProgress {
   /** Resolves when the messages that were taken from the feed are processed or given back. */
@@ -9,6 +10,7 @@ export class OwnedPartition extends PartitionProgress {
   isRevoked = false;
   /** Of the handler, in a row. */
   failures = 0;
+  firstLate: Attempts["firstLate"] = null;
   /** No message is handed out while it waits for something, such as the end of a backoff. */
   holdCount = 0;
   /**
@@ -29,6 +31,7 @@ export class OwnedPartition extends PartitionProgress {
   protected override restartAt(resolved: number): void {
     super.restartAt(resolved);
     this.failures = 0;
+    this.firstLate = null;
     this.backgroundCommitLimit = Infinity;
   }
 }

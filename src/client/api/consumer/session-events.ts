@@ -13,7 +13,7 @@ export class SessionEvents {
   #joiningSinceMs: number;
   /** Of the last GROUP_JOIN; null while the member joins. */
   #joined: object | null = null;
-  /** After an outage, `resuming` lasts until GROUP_JOIN. */
+  /** After an outage or a crash, `resuming` lasts until GROUP_JOIN. */
   #state: "connected" | "outage" | "resuming" = "connected";
 
   constructor(connection: Connection, groupId: string, membership: Membership) {
@@ -32,6 +32,12 @@ export class SessionEvents {
     this.#state = "outage";
     this.#connection.events.emit(consumerEvents.DISCONNECT);
     this.#connection.events.emit(consumerEvents.STOP);
+  }
+
+  /** The consumer keeps its partitions. Health checkers expect a GROUP_JOIN after a crash, so a heartbeat emits one. */
+  crashedInPlace(error: Error): void {
+    if (this.#state === "connected") this.#state = "resuming";
+    this.#connection.events.emit(consumerEvents.CRASH, () => ({ error, groupId: this.#groupId, restart: true }));
   }
 
   /** An accepted heartbeat ends an outage, unless a partition may still be unreadable. */

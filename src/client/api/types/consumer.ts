@@ -513,7 +513,7 @@ export interface Consumer extends Connectable<ConsumerEventMap> {
   stop(): Promise<void>;
   /**
    * Commits offsets for the group. Each is that of the next message to read: the last processed offset plus 1.
-   * It rejects if the consumer does not own one of these partitions of its topics, and commits only the others.
+   * It leaves out the partitions of the consumer's topics that it does not own, and logs a warning for them.
    */
   commitOffsets(offsets: TopicPartitionOffsetAndMetadata[]): Promise<void>;
   /**

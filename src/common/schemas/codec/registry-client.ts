@@ -46,9 +46,14 @@ export class RegistryRequestError extends Error {
     this.errorCode = errorCode;
   }
 
-  /** Every request would fail in this way, so a consumer does not blame the record. A proxy's page has no code. */
+  /** It can end by itself, so a consumer waits, and does not blame the record. */
   get isRegistryOutage(): boolean {
-    return [0, 401, 408, 429].includes(this.status) || this.status >= 500 || this.errorCode === null;
+    return [0, 408, 429].includes(this.status) || this.status >= 500;
+  }
+
+  /** The credentials or the URL are wrong, so every request fails. Only a registry's response has an error code. */
+  get isRegistryMisconfigured(): boolean {
+    return !this.isRegistryOutage && (this.status === 401 || this.errorCode === null);
   }
 }
 
