@@ -11,6 +11,7 @@ import {
   RESTORE_PREFIX,
   SWITCH_PREFIX,
 } from "../../broker/config/rows/own-topic.ts";
+import { ownProducerIdsEnd } from "../../broker/metadata/controller/first-producer-id.ts";
 import { createPartitions } from "../../broker/metadata/controller/partitions.ts";
 import type { ControllerCall } from "../../broker/metadata/controller/quorum-controller.ts";
 import { atomicResult, type ControllerResult } from "../../broker/metadata/controller/result.ts";
@@ -99,8 +100,9 @@ export function alterMirrorMetadata(
     case "epochs":
       return done(request.floors.flatMap((floor) => raisedInMirror(image, floor)));
     case "producerIds": {
-      const before = Math.max(0, image.nextProducerId);
-      if (!Number.isSafeInteger(request.from) || before >= request.from) return done([], before);
+      const before = ownProducerIdsEnd(image.nextProducerId);
+      if (!Number.isSafeInteger(request.from) || Math.max(0, image.nextProducerId) >= request.from)
+        return done([], before);
       return done(
         [record("ProducerIdsRecord", { brokerId: -1, brokerEpoch: -1, nextProducerId: request.from })],
         before,

@@ -2,7 +2,8 @@
 
 import { randomBytes } from "node:crypto";
 import { cpSync, rmSync } from "node:fs";
-import { AllocateProducerIds } from "../../../protocol/generated/allocate-producer-ids.ts";
+import { resultOf } from "../../../protocol/own/messages/json-reply.ts";
+import { AlterMirrorMetadata } from "../../../protocol/own/messages/mirrors.ts";
 import { alterUserScramCredentials } from "../../broker/apis/51-alter-user-scram-credentials.ts";
 import { ownContext } from "../../broker/metadata/controller/channel.ts";
 import { isScramMechanism, saltedCredential } from "../../common/security/sasl/salted-credential.ts";
@@ -90,14 +91,11 @@ export class ClusterData {
 
 /** A producer that outlives a reset keeps its id. If a new one got the same id, its records would count as retries. */
 async function skipProducerIds(cluster: TestCluster, nextId: number): Promise<void> {
-  const context = ownContext(AllocateProducerIds.versions[1]);
-  while (cluster.image.nextProducerId < nextId) {
-    await eventually("allocate producer ids", async () => {
-      const { nodeId: brokerId, controller, image } = cluster.anyNode;
-      const brokerEpoch = image().brokers.get(brokerId)?.epoch ?? -1;
-      succeeded(await controller.send(AllocateProducerIds, { brokerId, brokerEpoch }, context));
-    });
-  }
+  if (cluster.image.nextProducerId >= nextId) return;
+  const change = { change: "producerIds", from: nextId };
+  await eventually("skip producer ids", async () => {
+    resultOf(await cluster.anyNode.controller.send(AlterMirrorMetadata, change, ownContext(0)));
+  });
 }
 
 /** One request for each mechanism, because a request may name a user only once. */

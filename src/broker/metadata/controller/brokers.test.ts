@@ -310,10 +310,23 @@ test("a broker that returns with a failed directory does not lead the partitions
 test("producer id blocks are consecutive", () => {
   const state = controllerState(clusterImage([{ id: 2 }]));
   const first = allocateProducerIds(state, { brokerId: 2, brokerEpoch: 102 });
-  expect(first.reply).toMatchObject({ producerIdStart: 0, producerIdLen: 1000 });
+  expect(first.reply.producerIdLen).toBe(1000);
   const second = allocateProducerIds(after(state, first), { brokerId: 2, brokerEpoch: 102 });
-  expect(second.reply.producerIdStart).toBe(1000);
+  expect(second.reply.producerIdStart).toBe(first.reply.producerIdStart + 1000);
   expect(() => allocateProducerIds(state, { brokerId: 2, brokerEpoch: 1 })).toThrow(KafkaError);
+});
+
+test("new clusters with one cluster id begin at different producer ids, and an old one goes on", () => {
+  const state = controllerState(clusterImage([{ id: 2 }]));
+  const startOf = (incarnationId, nextProducerId = -1) => {
+    const brokers = new Map([[2, { ...state.image.brokers.get(2), incarnationId }]]);
+    const image = { ...state.image, brokers, nextProducerId };
+    return allocateProducerIds({ ...state, image }, { brokerId: 2, brokerEpoch: 102 }).reply.producerIdStart;
+  };
+  const starts = Array.from({ length: 50 }, (_, n) => startOf(`incarnation-${n}`));
+  expect(new Set(starts).size).toBe(50);
+  for (const start of starts) expect(start).toBeWithin(1e9, 2 ** 31);
+  expect([startOf("a", 0), startOf("a", 3_000)]).toEqual([0, 3_000]);
 });
 
 test("a controller is registered from metadata.version 3.7-IV0 on", () => {

@@ -4,12 +4,12 @@ import type {
   AllocateProducerIdsRequest,
   AllocateProducerIdsResponse,
 } from "../../../../protocol/generated/allocate-producer-ids.ts";
+import type { BrokerRegistration } from "../image.ts";
 import { record } from "../records/record.ts";
 import { checkEpoch } from "./broker-heartbeat.ts";
+import { firstProducerId, PRODUCER_ID_BLOCK_SIZE } from "./first-producer-id.ts";
 import { type ControllerResult, result } from "./result.ts";
 import type { ControllerState } from "./state.ts";
-
-export const PRODUCER_ID_BLOCK_SIZE = 1000;
 
 /** Errors: STALE_BROKER_EPOCH. */
 export function allocateProducerIds(
@@ -17,7 +17,8 @@ export function allocateProducerIds(
   { brokerId, brokerEpoch }: AllocateProducerIdsRequest,
 ): ControllerResult<AllocateProducerIdsResponse> {
   checkEpoch(image, brokerId, brokerEpoch);
-  const producerIdStart = Math.max(0, image.nextProducerId);
+  const { incarnationId } = image.brokers.get(brokerId) as BrokerRegistration;
+  const producerIdStart = image.nextProducerId < 0 ? firstProducerId(incarnationId) : image.nextProducerId;
   const nextProducerId = producerIdStart + PRODUCER_ID_BLOCK_SIZE;
   if (!Number.isSafeInteger(nextProducerId)) {
     throw new KafkaError("UNKNOWN_SERVER_ERROR", "Producer ids are exhausted.");

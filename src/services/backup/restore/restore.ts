@@ -82,6 +82,9 @@ interface TopicWork extends TopicPlan {
 const sizeOf = ({ partitions }: TopicPlan): number =>
   partitions.flatMap(segmentsToRestore).reduce((sum, each) => sum + each.sizeBytes, 0);
 
+/** The backed-up cluster may have given out further ids, to producers that still run. */
+const SKIPPED_PRODUCER_IDS = 1_000_000;
+
 const highest = (partitions: readonly PartitionPlan[], field: "highestEpoch" | "highestProducerId"): number =>
   partitions.reduce((most, each) => Math.max(most, each[field]), -1);
 
@@ -292,11 +295,11 @@ async function seal({ target, transfer, owner }: RestoreContext, topics: readonl
     SMALL_REQUESTS,
     async ({ target: topic }) => void (await target.send({ action: "stop", owner, topic })),
   );
-  const from =
-    highest(
-      topics.flatMap(({ partitions }) => partitions),
-      "highestProducerId",
-    ) + 1;
+  const highestId = highest(
+    topics.flatMap(({ partitions }) => partitions),
+    "highestProducerId",
+  );
+  const from = highestId < 0 ? 0 : highestId + SKIPPED_PRODUCER_IDS;
   const ownIdsEnd = await target.send({ action: "reserveProducerIds", from });
   await transfer.each(partitionsOf(topics), SMALL_REQUESTS, async ([{ target: topic }, plan], lane) => {
     // It is lower than planned where compaction has removed the last records.
