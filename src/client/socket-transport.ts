@@ -129,8 +129,8 @@ export class SocketTransport implements Transport {
     if (address === undefined) {
       return client.broker(to as number).then((node) => this.send(node, message, request, options));
     }
-    const { purpose, versionMax = null, timeoutMs = client.requestTimeoutMs, expectsResponse = true } = options;
-    return this.channel(address, purpose).send(message, request, versionMax, { timeoutMs, expectsResponse });
+    const { purpose, versionMax = null, timeoutMs = client.requestTimeoutMs, expectsResponse = true, check } = options;
+    return this.channel(address, purpose).send(message, request, versionMax, { timeoutMs, expectsResponse, check });
   }
 
   /**

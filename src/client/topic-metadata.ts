@@ -26,6 +26,8 @@ export class TopicMetadata {
   /** Topics that the broker must not create, although it may create others. */
   readonly neverCreated = new Set<string>();
   readonly maxAgeMs: number;
+  /** Changes whenever `topics` may have. */
+  revision = 0;
   readonly #client: Client;
   readonly #allowAutoCreation: boolean;
   #refreshedMs = -Infinity;
@@ -58,6 +60,7 @@ export class TopicMetadata {
     }
     const response = await this.#client.metadata(names, creates);
     this.#refreshedMs = this.#client.ports.clock.ticksMs();
+    this.revision++;
     if (names === null) this.topics.clear();
     let rejection: KafkaError | undefined;
     for (const topic of response.topics) {

@@ -3,6 +3,7 @@ import type { Address } from "../../base/ports.ts";
 import type { KafkaError } from "../../protocol/errors.ts";
 import type { Message, RequestOf } from "../../protocol/message.ts";
 import type { TopicPartition } from "../../protocol/topic-partition.ts";
+import type { ConnectionCheck } from "./network/connection-check.ts";
 
 export interface SendOptions {
   /** Requests of one purpose share a connection and wait for each other: a long poll needs its own. */
@@ -12,6 +13,8 @@ export interface SendOptions {
   readonly timeoutMs?: number | undefined;
   /** False for a Produce with acks=0, which resolves with undefined once it is written. Only over sockets. */
   readonly expectsResponse?: boolean;
+  /** Only over sockets. */
+  readonly check?: ConnectionCheck | undefined;
   /** For `sendToAny`: the request changes nothing, so it also goes to the next node when it is overdue. */
   readonly isLookup?: boolean;
   /** Ends a long poll that this node serves itself. A request on a connection runs to its end. */

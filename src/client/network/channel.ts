@@ -26,6 +26,7 @@ import { type Message, type RequestOf, requestIn } from "../../../protocol/messa
 import { ownVersionsRequest } from "../../../protocol/versions-request.ts";
 import { type AnyMessage, commonVersion, type PeerVersions, responseVersion } from "./api-versions.ts";
 import { ChannelError, type ChannelFailure, REQUEST_TIMED_OUT, type SetupStep } from "./channel-error.ts";
+import type { ConnectionCheck } from "./connection-check.ts";
 import { IDLE_MS, watchIdleCheck } from "./idle-check.ts";
 import type { PeerLogin } from "./login.ts";
 import { Outbox } from "./outbox.ts";
@@ -116,6 +117,7 @@ export interface SendOptions {
   readonly waitMs?: number;
   /** False for a Produce with acks=0: the promise resolves with undefined once the request is written. */
   readonly expectsResponse?: boolean;
+  readonly check?: ConnectionCheck | undefined;
 }
 
 /** "idle": no connection and no attempt. "setup": connecting, negotiating versions or authenticating. */
@@ -134,6 +136,7 @@ interface Pending {
   readonly versionMax: number;
   readonly expectsResponse: boolean;
   readonly waitMs: number;
+  readonly check: ConnectionCheck | undefined;
   readonly resolve: (response: unknown) => void;
   readonly reject: (error: unknown) => void;
   cancelTimer: Cancel;
@@ -166,6 +169,8 @@ export class Channel {
   private lastArrivalMs = 0;
   /** Set while the queued requests wait for the check of an idle connection. */
   private cancelIdleCheck: Cancel | null = null;
+  /** Of this connection. The queued requests wait while a `ConnectionCheck` is running. */
+  private checkState: "unchecked" | "running" | "passed" = "unchecked";
   /** When the only request in flight was written; null once its response has begun. */
   private askedMs: number | null = null;
   private fastestMs: number | null = null;
@@ -213,7 +218,7 @@ export class Channel {
     message: Message<Request, Response>,
     request: RequestOf<Request>,
     versionMax: number | null = null,
-    { timeoutMs = this.settings.requestTimeoutMs, expectsResponse = true, waitMs = 0 }: SendOptions = {},
+    { timeoutMs = this.settings.requestTimeoutMs, expectsResponse = true, waitMs = 0, check }: SendOptions = {},
   ): Promise<Response> {
     if (this.current === "closed") return Promise.reject(new ChannelError("closed", false, "The channel is closed"));
     const { promise, resolve, reject } = Promise.withResolvers<Response>();
@@ -223,6 +228,7 @@ export class Channel {
       versionMax: versionMax ?? Infinity,
       expectsResponse,
       waitMs,
+      check,
       resolve: resolve as (response: unknown) => void,
       reject,
       cancelTimer: () => {},
@@ -257,7 +263,7 @@ export class Channel {
 
   /** Gives up on a silent peer: the connection or its setup ends as after a timeout. */
   abandon(reason: string): void {
-    if (this.cancelIdleCheck !== null) this.rejectAll("timeout", `${this.target}: ${reason}`);
+    if (this.isChecking) this.rejectAll("timeout", `${this.target}: ${reason}`);
     if (this.current === "ready" || this.current === "setup") this.disconnect("us", reason, "timeout");
   }
 
@@ -276,6 +282,25 @@ export class Channel {
       this.inFlight.length = 0; // only requests of the setup
       this.connect();
     }
+  }
+
+  private get isChecking(): boolean {
+    return this.cancelIdleCheck !== null || this.checkState === "running";
+  }
+
+  /** Returns whether the request has to wait for its check. */
+  private startCheck(pending: Pending, check: ConnectionCheck): boolean {
+    const version = commonVersion(this.versions, check.message, Infinity);
+    if (version === null) return false;
+    this.checkState = "running";
+    this.writeNow(check.message, check.request, version, (response) => {
+      const objection = check.objection(response);
+      this.checkState = objection === null ? "passed" : "unchecked";
+      if (objection === null || this.queued[0] !== pending) return;
+      this.queued.shift();
+      this.reject(pending, "disconnected", `${this.target}: ${objection}`);
+    });
+    return true;
   }
 
   private get needsIdleCheck(): boolean {
@@ -378,6 +403,7 @@ export class Channel {
       versionMax: version,
       expectsResponse: true,
       waitMs: 0,
+      check: undefined,
       resolve,
       reject: () => {}, // connection closed: pending requests are rejected separately
       cancelTimer: () => {},
@@ -400,14 +426,17 @@ export class Channel {
   }
 
   private sendQueued(): void {
-    if (this.cancelIdleCheck !== null) return;
+    if (this.isChecking) return;
     if (this.session?.isRenewing) {
       if (this.inFlight.length === 0) this.session.renew();
       return;
     }
     while (this.current === "ready" && this.inFlight.length < this.settings.inFlightMax) {
-      const pending = this.queued.shift();
+      const [pending] = this.queued;
       if (pending === undefined) return;
+      if (pending.check !== undefined && this.checkState !== "passed" && this.startCheck(pending, pending.check))
+        return;
+      this.queued.shift();
       const version = commonVersion(this.versions, pending.message, pending.versionMax);
       if (version === null) {
         const message = `${this.target} supports no compatible version of ${pending.message.name}`;
@@ -514,8 +543,9 @@ export class Channel {
     const at = this.queued.indexOf(pending);
     if (at >= 0) {
       this.queued.splice(at, 1);
-      const what = this.cancelIdleCheck === null ? "Could not connect to" : "No response from";
+      const what = this.isChecking ? "No response from" : "Could not connect to";
       this.reject(pending, "timeout", `${what} ${this.target} within ${timeoutMs} ms`);
+      if (this.checkState === "running") this.disconnect("us", REQUEST_TIMED_OUT);
       this.reportEnd(pending, null);
       return;
     }
@@ -560,6 +590,7 @@ export class Channel {
     const { link } = this;
     this.silence?.stop();
     this.endIdleCheck();
+    this.checkState = "unchecked";
     this.session?.close();
     this.session = null;
     this.link = null;

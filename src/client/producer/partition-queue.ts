@@ -12,6 +12,7 @@
  * A batch with acks of its own, other than all, has no sequence. Nothing is in flight beside it, which keeps the order.
  */
 
+import { assert } from "../../../base/assert.ts";
 import { exponentialBackoffMs } from "../../../base/backoff.ts";
 import { errors, KafkaError } from "../../../protocol/errors.ts";
 import { NO_SEQUENCE } from "../../../protocol/records/batch.ts";
@@ -76,7 +77,10 @@ export class PartitionQueue {
   private outageError: KafkaError | null = null;
   /** The next batch starts with room for this much. */
   private lastBatchBytes = Infinity;
-  private readonly sequence = new Sequence();
+  private sequence = new Sequence();
+  /** The id that the sequence belongs to. Null before the first batch, and after `forgetProducer`. */
+  private producer: ProducerId | null = null;
+  private isSequenceOutdated = false;
 
   constructor(topic: string, partition: number, settings: QueueSettings, usage: BufferUsage) {
     this.topic = topic;
@@ -130,13 +134,15 @@ export class PartitionQueue {
 
   /** Closes the next batch and counts it as in flight. `producer` is null without idempotence. */
   take(producer: ProducerId | null): ProducerBatch {
+    if (this.isSequenceOutdated) this.restartSequence();
+    this.producer ??= producer;
     const batch = this.peek();
     const bytes = batch.close();
     this.isMissing = false;
     this.lastBatchBytes = batch.sizeBytes;
-    if (producer !== null && !this.isUnsequenced(batch)) {
+    if (this.producer !== null && !this.isUnsequenced(batch)) {
       if (batch.baseSequence === NO_SEQUENCE) batch.baseSequence = this.sequence.take(batch.count);
-      this.sequence.stamp(bytes, producer, batch.baseSequence);
+      this.sequence.stamp(bytes, this.producer, batch.baseSequence);
     }
     this.sentAlone = this.inFlightCount === 0 && !this.pipelining ? batch : null;
     this.inFlightCount++;
@@ -153,7 +159,7 @@ export class PartitionQueue {
     this.complete(batch, null, baseOffset, log);
   }
 
-  /** The partition has no leader to send the next batch to, or does not exist. */
+  /** The next batch has to wait for a leader or a producer id, or the partition does not exist. */
   stalled(nowMs: number, isMissing = false): void {
     this.failingSinceMs = Math.min(this.failingSinceMs, nowMs);
     this.isMissing = isMissing;
@@ -168,9 +174,20 @@ export class PartitionQueue {
     this.sequence.setSpareId(producer);
   }
 
+  /** The topic or the cluster is a new one. When no batch is in flight, the queue starts anew with the next id. */
+  forgetProducer(): void {
+    this.producer = null;
+    this.isSequenceOutdated = true;
+  }
+
   /** Fails a batch that is not in flight, unless it has expired already. */
   drop(batch: ProducerBatch, error: Error): void {
     if (this.batches.includes(batch)) this.complete(batch, error, -1);
+  }
+
+  /** Fails all batches that are not in flight. */
+  dropWaiting(error: Error): void {
+    for (const batch of this.batches.slice(this.inFlightCount)) this.complete(batch, error, -1);
   }
 
   /** Queues the batch again, splits it or fails it. `wasSent` is false if the request never left: that is no attempt. */
@@ -217,12 +234,20 @@ export class PartitionQueue {
     return Infinity;
   }
 
+  private restartSequence(): void {
+    assert(this.inFlightCount === 0, "no batch is in flight under the old id");
+    this.sequence = new Sequence();
+    this.isSequenceOutdated = false;
+    this.pipelining = false;
+    for (const batch of this.batches) batch.baseSequence = NO_SEQUENCE;
+  }
+
   private isUnsequenced({ options }: ProducerBatch): boolean {
     return (options.acks ?? -1) !== -1 || this.hasOldFormat;
   }
 
   private mayPipeline(next: ProducerBatch): boolean {
-    if (!this.pipelining || this.settings.sendsAlone === true) return false;
+    if (!this.pipelining || this.isSequenceOutdated || this.settings.sendsAlone === true) return false;
     return !this.isUnsequenced(next) && !this.isUnsequenced(this.batches[0] as ProducerBatch);
   }
 

@@ -4,6 +4,7 @@ import { KafkaError } from "../../../protocol/errors.ts";
 import type { Client } from "../client.ts";
 import { asKafkaError } from "../errors.ts";
 import { ChannelError } from "../network/channel-error.ts";
+import type { ConnectionCheck } from "../network/connection-check.ts";
 import { type Appended, sendBatches } from "../requests/produce.ts";
 import type { PartitionQueue } from "./partition-queue.ts";
 import { newProducerId, type ProducerSession } from "./producer-session.ts";
@@ -13,7 +14,7 @@ import type { ProducerSettings } from "./settings.ts";
 export async function produce(
   client: Client,
   settings: ProducerSettings,
-  session: ProducerSession,
+  session: ProducerSession & { readonly check?: ConnectionCheck },
   leaderId: number,
   queues: readonly PartitionQueue[],
 ): Promise<KafkaError[]> {
@@ -22,7 +23,7 @@ export async function produce(
     return { queue, batch, topic: queue.topic, partition: queue.partition, records: batch.close() };
   });
   const { acks = settings.acks, replicationTimeoutMs } = sent[0]?.batch.options ?? {};
-  const options = { acks, transactionalId: settings.transactionalId, replicationTimeoutMs };
+  const options = { acks, transactionalId: settings.transactionalId, replicationTimeoutMs, check: session.check };
   let wasSent = true;
   let results: (Appended | KafkaError)[];
   try {

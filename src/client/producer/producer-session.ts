@@ -34,6 +34,8 @@ export interface ProducerSession {
   /** Null without idempotence. */
   readonly producer: ProducerId | null;
   readonly transaction: Transaction | null;
+  /** Of the cluster that has given an idempotent producer its id, if the client knew it. */
+  readonly clusterId?: string | null;
 }
 
 /** With `previous`, the coordinator rejects the request if another producer has the transactional id (KIP-360). */
@@ -45,9 +47,10 @@ export async function openSession(
   if (!settings.isIdempotent) return { producer: null, transaction: null };
   const { transactionalId, transactionTimeoutMs, blockMsMax: timeoutMs } = settings;
   if (transactionalId === null) {
+    const { clusterId } = client;
     const granted = client.retry(() => newProducerId(client), { timeoutMs });
     const producer = await (settings.isIdempotenceOptional === true ? granted.catch(nullIfUnavailable) : granted);
-    return { producer, transaction: null };
+    return { producer, transaction: null, clusterId };
   }
   const first = initRequest(transactionalId, transactionTimeoutMs);
   const request = (version: number): InitProducerIdRequest => {

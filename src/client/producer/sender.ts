@@ -1,12 +1,13 @@
 /** Drains the queues of a producer: sends ready batches to their leaders, expires old ones, and refreshes metadata. */
 import type { Cancel } from "../../../base/ports.ts";
 import type { Client, ClusterNode } from "../client.ts";
-import { isRetriable } from "../errors.ts";
+import { asKafkaError, isOutage, isRetriable } from "../errors.ts";
 import { whileOverdue } from "../overdue.ts";
 import { purpose } from "../requests/produce.ts";
 import type { TopicMetadata } from "../topic-metadata.ts";
 import { isContentError, type PartitionQueue } from "./partition-queue.ts";
 import { produce } from "./produce-request.ts";
+import { ProducerIdentity } from "./producer-identity.ts";
 import type { ProducerSession } from "./producer-session.ts";
 import type { ProducerSettings } from "./settings.ts";
 
@@ -34,12 +35,18 @@ export class Sender {
   /** Requests, by broker. */
   readonly #inFlight = new Map<number, number>();
   readonly #failingSinceMs = new Map<number, number>();
+  /** Null without idempotence, and with transactions. */
+  readonly #identity: ProducerIdentity | null;
+  #isRenewing = false;
   #isScheduled = false;
   #isRefreshing = false;
   #cancelTimer: Cancel = () => {};
 
   constructor(options: SenderOptions) {
+    const { client, metadata, session } = options;
+    const { producer, transaction, clusterId = null } = session;
     this.#options = options;
+    this.#identity = producer && !transaction ? new ProducerIdentity(client, metadata, producer, clusterId) : null;
   }
 
   /** Looks at the queues at the end of this turn of the event loop. */
@@ -62,10 +69,14 @@ export class Sender {
     const all = withBatches(queues);
     // The batches of a closed client fail now, also those that wait for a leader.
     for (const queue of all) queue.expire(client.isClosed ? Infinity : nowMs);
-    const byLeader = Map.groupBy(
-      all.filter(isSendable),
-      (queue) => metadata.leaderOf(queue.topic, queue.partition).leaderId,
-    );
+    this.#identity?.follow(this.#forgetProducer);
+    let sendable = all.filter(isSendable);
+    if (this.#identity?.producer === null && sendable.length > 0) {
+      for (const queue of sendable) queue.stalled(nowMs);
+      void this.#renewProducerId(this.#identity);
+      sendable = [];
+    }
+    const byLeader = Map.groupBy(sendable, (queue) => metadata.leaderOf(queue.topic, queue.partition).leaderId);
     const leaderless = byLeader.get(-1);
     if (leaderless !== undefined) this.#waitForLeaders(leaderless, nowMs);
     if (byLeader.delete(-1) || (byLeader.size > 0 && metadata.isStale)) void this.#refreshMetadata();
@@ -83,6 +94,27 @@ export class Sender {
     this.#cancelTimer();
     if (wakeAtMs < Infinity) this.#cancelTimer = clock.after(wakeAtMs - nowMs, () => this.#drain());
     this.#options.onProgress();
+  }
+
+  readonly #forgetProducer = (topic: string): void => {
+    for (const queue of this.#options.queues.get(topic) ?? []) queue.forgetProducer();
+  };
+
+  /** One request at a time. In an outage the batches wait for the next one, or expire. */
+  async #renewProducerId(identity: ProducerIdentity): Promise<void> {
+    const { client, queues, settings, warn } = this.#options;
+    if (this.#isRenewing) return;
+    this.#isRenewing = true;
+    try {
+      await identity.renew();
+    } catch (failure) {
+      const error = asKafkaError(client, failure);
+      if (isOutage(failure)) warn(`Cannot get a new producer id, retrying: ${error.message}`);
+      else for (const queue of withBatches(queues)) queue.dropWaiting(error);
+      await client.sleep(settings.retryBackoffMs);
+    }
+    this.#isRenewing = false;
+    this.wake();
   }
 
   #awaitsRewrite(queue: PartitionQueue): boolean {
@@ -112,7 +144,8 @@ export class Sender {
   }
 
   async #send(leaderId: number, queues: readonly PartitionQueue[]): Promise<void> {
-    const { client, settings, session } = this.#options;
+    const { client, settings } = this.#options;
+    const session = this.#identity ?? this.#options.session;
     const count = (change: number): unknown =>
       this.#inFlight.set(leaderId, (this.#inFlight.get(leaderId) ?? 0) + change);
     this.requestCount++;

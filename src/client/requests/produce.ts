@@ -8,6 +8,7 @@ import type { TopicPartition } from "../../../protocol/topic-partition.ts";
 import { ownVersionsRequest } from "../../../protocol/versions-request.ts";
 import type { Client } from "../client.ts";
 import { topicFailureOf } from "../errors.ts";
+import type { ConnectionCheck } from "../network/connection-check.ts";
 import type { PartitionResults } from "../partition-leaders.ts";
 import { byTopic, partitionName } from "../topic-partitions.ts";
 
@@ -25,6 +26,8 @@ export interface ProduceOptions {
   readonly graceMs?: number;
   /** The broker's time for replication, instead of `request.timeout.ms`. */
   readonly replicationTimeoutMs?: number | undefined;
+  /** For batches with a producer id, which holds in one cluster. */
+  readonly check?: ConnectionCheck | undefined;
 }
 
 /** The last version in which the client adds partitions to its transaction (before KIP-890). It names topics. */
@@ -71,7 +74,7 @@ export async function sendBatches(
   }
   const usesIds = transactionalId === null && topicData.every(({ topicId }) => topicId !== ZERO_UUID);
   const timeoutMs = client.requestTimeoutMs + graceMs;
-  const options = { purpose, versionMax: usesIds ? Infinity : VERSION_MAX, timeoutMs };
+  const options = { purpose, versionMax: usesIds ? Infinity : VERSION_MAX, timeoutMs, check: produceOptions.check };
   const { responses } = await client.send(brokerId, Produce, request, options);
   const first = responses[0]?.partitionResponses[0];
   if (batches.length === 1 && first?.index === batches[0]?.partition)

@@ -12,6 +12,7 @@ const NOTHING_SKIPPED = "A1 every message from the first position on is processe
 const EXACTLY_ONCE = "A9 the output of transactions has each message once";
 const DEAD_LETTER = "A10 a dead letter has failed every retry";
 const GOOD_MESSAGE = "A12 a good message is never dead-lettered";
+const WRITTEN = "A16 an acknowledged message is in its topic";
 /** The last one is quiet. */
 export const PARTITION_COUNT = 3;
 /**
@@ -32,7 +33,7 @@ export interface Setup extends ApplicationSetup {
 export type Step =
   | { readonly kind: "produce"; readonly partition: number; readonly behaviours: readonly Behaviour[] }
   | { readonly kind: "wait" | "outage"; readonly ms: number }
-  | { readonly kind: "join" | "settle" | "recreateTopic" | "deleteRetryTopic" | "abort" }
+  | { readonly kind: "join" | "settle" | "recreateTopic" | "startOver" | "deleteRetryTopic" | "abort" }
   | { readonly kind: "stop" | "shutDown" | "kill"; readonly member: number }
   | { readonly kind: "pause" | "freeze" | "isolate" | "killNode"; readonly member: number; readonly ms: number }
   | { readonly kind: "uncleanElection"; readonly ms: number; readonly replacesMembers: boolean };
@@ -50,6 +51,8 @@ export class ApplicationHistory {
   readonly #lasting: Promise<unknown>[] = [];
   /** A member may have been removed from the group without knowing it. */
   #mayHaveZombie = false;
+  /** Since the last `settle`, through an unclean election. */
+  #mayHaveLostRecords = false;
 
   constructor(cluster: ClientCluster, setup: Setup, dice: Dice, count: (event: string) => void) {
     this.#cluster = cluster;
@@ -67,8 +70,7 @@ export class ApplicationHistory {
 
   async run(steps: readonly Step[]): Promise<void> {
     const cluster = this.#cluster;
-    await cluster.createTopic(INPUT, PARTITION_COUNT);
-    await cluster.site.createTopic(OUTPUT, 1);
+    await this.#createTopics();
     await this.#producer.connect();
     await this.#createOldRetryTopics();
     void this.#offsets.run();
@@ -83,6 +85,11 @@ export class ApplicationHistory {
     await this.#produce(2, ["quick"]);
     await this.#settle();
     await Promise.all(this.#members.map(({ consumer }) => consumer.disconnect()));
+  }
+
+  async #createTopics(): Promise<void> {
+    await this.#cluster.createTopic(INPUT, PARTITION_COUNT);
+    await this.#cluster.site.createTopic(OUTPUT, 1);
   }
 
   get #retryTopics(): string[] {
@@ -117,6 +124,8 @@ export class ApplicationHistory {
         return this.#cluster.outage(step.ms);
       case "recreateTopic":
         return this.#offsets.excusing(() => this.#recreateTopic());
+      case "startOver":
+        return this.#offsets.excusing(() => this.#startOver());
       case "shutDown":
         // So that the signal finds handlers at work.
         for (const partition of [0, 1]) await this.#produce(partition, ["slow", "slow"]);
@@ -191,10 +200,31 @@ export class ApplicationHistory {
     this.#count("the topic was created again");
     this.#model.topicRecreated();
     await this.#cluster.recreateTopic(INPUT, PARTITION_COUNT);
-    await this.#producer.disconnect();
-    await this.#producer.connect();
     for (const partition of [0, 1, 2]) await this.#produce(partition, ["quick", "quick"]);
     if (!this.#setup.fromBeginning) await this.#settle();
+  }
+
+  /** The members and the producer keep running. Other services start, and are the first to ask for producer ids. */
+  async #startOver(): Promise<void> {
+    const cluster = this.#cluster;
+    await this.#settle();
+    this.#fault("a new cluster");
+    this.#model.topicRecreated();
+    await cluster.startOver();
+    await this.#createTopics();
+    // A member that starts may have created them already.
+    for (const topic of this.#retryTopics) await cluster.site.createTopic(topic, PARTITION_COUNT).catch(() => {});
+    if (this.#setup.retryDelaysMs !== null) await cluster.site.createTopic(DEAD_LETTERS, 1).catch(() => {});
+    for (const _ of [1, 2]) {
+      const restarted = cluster.process().kafka.producer({ retry: { retries: Infinity } });
+      await restarted.connect();
+      for (const partition of [0, 1, 2]) {
+        for (const sender of [restarted, restarted, restarted, this.#producer])
+          await sender.send(this.#messages(partition, ["quick"]));
+      }
+      await restarted.disconnect();
+    }
+    await this.#settle();
   }
 
   /** An empty one, so that the deletion loses no message. The next failure needs it. */
@@ -216,6 +246,7 @@ export class ApplicationHistory {
     if (this.#setup.nodeCount === 1) return;
     await this.#settle();
     this.#fault("unclean election");
+    this.#mayHaveLostRecords = true;
     await cluster.electUncleanly(INPUT, outageMs, async () => {
       await this.#produce(0, ["quick", "quick", "quick", "slow", "failsOnce", "slow"]);
       await cluster.world.sleep(this.#dice.pick([300, 5_000]));
@@ -242,6 +273,7 @@ export class ApplicationHistory {
     };
     await cluster.until(NOTHING_SKIPPED, isSettled, () => lacking);
     this.#model.settle(this.#logs(INPUT) as Entry[][]);
+    this.#mayHaveLostRecords = false;
     this.#count("settled");
   }
 
@@ -282,6 +314,9 @@ export class ApplicationHistory {
     const written = new Set(model.visibleIn(output));
     if (style === "transaction" && written.size < output.length)
       this.#cluster.world.fail(EXACTLY_ONCE, output.map(({ value }) => value).join());
+    const unwritten = model.missingFrom(input.flat());
+    if (unwritten.length > 0 && !this.#mayHaveLostRecords)
+      this.#cluster.world.fail(WRITTEN, unwritten.map(({ id }) => id).join());
     const missing = model
       .visibleIn(input.flat())
       .filter((each) => (style === "transaction" ? !written.has(each) : !each.isProcessed && !deadLetters.has(each)));

@@ -171,6 +171,12 @@ export class ApplicationModel {
     return log.map(({ value }) => this.get(value)).filter(({ behaviour }) => behaviour !== "hidden");
   }
 
+  /** The messages that were written to the current topic since the last `settle`, and that its logs lack. */
+  missingFrom(logs: readonly Entry[]): ModelMessage[] {
+    const ids = new Set(logs.map(({ value }) => value));
+    return this.#recent.filter(({ id, incarnation }) => incarnation === this.#incarnation && !ids.has(id));
+  }
+
   /** All these logs are processed and committed, and no fault lasts. */
   settle(logs: readonly (readonly Entry[])[]): void {
     const previous = new Map<string, ModelMessage>();

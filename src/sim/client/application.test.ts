@@ -2,7 +2,7 @@
 import type { Dice } from "../../../base/testing/dice.ts";
 import { isLong } from "../../../base/testing/long.ts";
 import { type Model, modelTest, stepsOf } from "../../../base/testing/model.ts";
-import { RETRY_DELAYS_MS } from "./application.ts";
+import { manualStyles, RETRY_DELAYS_MS } from "./application.ts";
 import { ApplicationHistory, type Setup, type Step } from "./application-history.ts";
 import type { Behaviour } from "./application-model.ts";
 import { ClientCluster } from "./client-cluster.ts";
@@ -14,10 +14,10 @@ function setupOf(dice: Dice): Setup {
     "eachBatch",
     "concurrency",
     "concurrency",
-    "commitOffsets",
-    "transaction",
+    ...manualStyles,
+    "collectedOffsets",
   ] as const);
-  const isManual = style === "commitOffsets" || style === "transaction";
+  const isManual = manualStyles.some((each) => each === style);
   const commits = dice.pick([{}, {}, { autoCommitThreshold: 2 }, { autoCommitInterval: 500 }]);
   const hasRetryTopics = (style === "eachMessage" || style === "concurrency") && dice.chance(0.6);
   return {
@@ -66,6 +66,7 @@ function stepsFor(dice: Dice, { retryDelaysMs, hasHandlerTimeout, nodeCount }: S
     [2, () => ({ kind: "isolate", member: member(), ms: ms() })],
     [2, () => ({ kind: "outage", ms: dice.pick([2_000, 25_000, 70_000]) })],
     [1.5, () => ({ kind: "recreateTopic" })],
+    [1.5, () => ({ kind: "startOver" })],
     [retryDelaysMs?.length ? 1.5 : 0, () => ({ kind: "deleteRetryTopic" })],
     [nodeCount === 3 ? 2 : 0, () => ({ kind: "killNode", member: member(), ms: ms() })],
     [nodeCount === 3 ? 4 : 0, () => ({ kind: "uncleanElection", ms: ms(), replacesMembers: dice.chance(0.5) })],
@@ -101,5 +102,7 @@ modelTest("the application gets every message, in order, and again only after a 
     "outage",
     "unclean election",
     "the topic was created again",
+    "a new cluster",
+    "a commit named another member's partition",
   ],
 });

@@ -8,6 +8,7 @@ import type {
   EachMessagePayload,
   KafkaMessage,
   Producer,
+  TopicPartitionOffsetAndMetadata,
 } from "../../client/api/index.ts";
 import type { ApplicationModel, ModelMessage } from "./application-model.ts";
 import { type ClientCluster, groupAssignors } from "./client-cluster.ts";
@@ -29,9 +30,12 @@ const HANG_MS = 25_000;
 const RETRIES = 4;
 const CONCURRENCY = 4;
 
+/** The ways in which kafkajs applications commit by hand, with `autoCommit: false`. */
+export const manualStyles = ["commitOffsets", "collectedOffsets", "commitIfNecessary", "transaction"] as const;
+
 export interface ApplicationSetup {
   readonly protocol: keyof typeof groupAssignors;
-  readonly style: "eachMessage" | "eachBatch" | "concurrency" | "commitOffsets" | "transaction";
+  readonly style: "eachMessage" | "eachBatch" | "concurrency" | (typeof manualStyles)[number];
   readonly fromBeginning: boolean;
   /** Null without `retryTopics`. */
   readonly retryDelaysMs: readonly number[] | null;
@@ -59,6 +63,8 @@ export class Application {
   readonly #setup: ApplicationSetup;
   readonly #count: (event: string) => void;
   readonly #producer: Producer;
+  /** By partition. */
+  readonly #collected = new Map<number, TopicPartitionOffsetAndMetadata>();
   #mayCrash = false;
   #isStopping = false;
   #isRebalancing = false;
@@ -81,6 +87,7 @@ export class Application {
     const shutdownTimeout = setup.hasShutdownTimeout ? SHUTDOWN_TIMEOUT_MS : undefined;
     this.consumer = kafka.consumer({ ...config, shutdownTimeout, allowAutoTopicCreation: true });
     this.consumer.on(this.consumer.events.GROUP_JOIN, ({ payload }) => {
+      if ("isResumed" in payload) return;
       this.partitions = payload.memberAssignment[INPUT] ?? [];
       this.#isRebalancing = false;
       model.assigned(this.partitions);
@@ -150,6 +157,13 @@ export class Application {
               this.consumer.commitOffsets([{ topic, partition, offset: String(Number(message.offset) + 1) }]),
             ),
         };
+      case "collectedOffsets":
+        return {
+          autoCommit: false,
+          eachMessage: (payload) => this.#handle(payload.message, payload.signal, () => this.#commitCollected(payload)),
+        };
+      case "commitIfNecessary":
+        return { autoCommit: false, eachBatchAutoResolve: false, eachBatch: (payload) => this.#eachBatch(payload) };
       case "transaction":
         return {
           autoCommit: false,
@@ -160,10 +174,27 @@ export class Application {
     }
   }
 
-  async #eachBatch({ batch, resolveOffset, heartbeat, isRunning, isStale, signal }: EachBatchPayload): Promise<void> {
+  /** It never removes a partition from its map, so it also names those of other members, and of a deleted topic. */
+  async #commitCollected({ topic, partition, message }: EachMessagePayload): Promise<void> {
+    this.#collected.set(partition, { topic, partition, offset: String(Number(message.offset) + 1) });
+    if (this.#collected.keys().some((each) => !this.partitions.includes(each)))
+      this.#count("a commit named another member's partition");
+    await this.consumer.commitOffsets([...this.#collected.values()]);
+  }
+
+  async #eachBatch(payload: EachBatchPayload): Promise<void> {
+    const { batch, resolveOffset, heartbeat, isRunning, isStale, signal } = payload;
+    const commit = async ({ offset }: KafkaMessage): Promise<void> => {
+      const partitions = [{ partition: batch.partition, offset: String(Number(offset) + 1) }];
+      await payload.commitOffsetsIfNecessary({ topics: [{ topic: batch.topic, partitions }] });
+    };
     for (const message of batch.messages) {
       if (!isRunning() || isStale()) return;
-      await this.#handle(message, signal);
+      await this.#handle(
+        message,
+        signal,
+        this.#setup.style === "commitIfNecessary" ? () => commit(message) : undefined,
+      );
       resolveOffset(message.offset);
       await heartbeat();
     }
@@ -230,7 +261,7 @@ export class Application {
   }
 
   get #crashesAtFailures(): boolean {
-    return this.#setup.retryDelaysMs === null && this.#setup.style !== "concurrency";
+    return this.#setup.retryDelaysMs === null;
   }
 
   async #work(message: ModelMessage): Promise<void> {

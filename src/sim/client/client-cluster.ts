@@ -140,6 +140,17 @@ export class ClientCluster {
     await this.restart();
   }
 
+  /** The manual's "Start over": a new, empty cluster at the same addresses. An image may have a fixed cluster id. */
+  async startOver({ keepsClusterId = false } = {}): Promise<void> {
+    const { site } = this;
+    for (const node of site.nodes) {
+      node.end("process");
+      node.disk.replaced();
+    }
+    if (!keepsClusterId) site.generation++;
+    await this.restart();
+  }
+
   /** With three nodes, it is on the first two, and either can be elected without being in sync. */
   async createTopic(name: string, partitionCount: number): Promise<void> {
     const brokerIds = this.site.nodes.length === 1 ? [1] : [1, 2];

@@ -38,7 +38,7 @@ scenario("eachBatch gets again what it has not resolved, and its batches and eve
 });
 
 for (const [options, commits] of [
-  // Each message takes as long as the time between two heartbeats.
+  // Each message takes a little longer than the time between two heartbeats.
   [{}, "1,2,3,4,5"],
   [{ autoCommitThreshold: 2 }, "2,4,5"],
   [{ autoCommitInterval: 2_500 }, "3,5"],
@@ -48,7 +48,7 @@ for (const [options, commits] of [
     await s.send(numbered("m", 5));
     const member = await s.member();
     const events = recorded(member.consumer, "COMMIT_OFFSETS");
-    await s.run(member, { ...options, eachMessage: () => s.sleep(1_000) });
+    await s.run(member, { ...options, eachMessage: () => s.sleep(1_100) });
     await s.until(() => member.seen.length === 5);
     await member.consumer.disconnect();
     expect(events.map(({ topics }) => topics[0].partitions[0].offset).join()).toBe(commits);

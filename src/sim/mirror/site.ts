@@ -4,6 +4,7 @@ import type { Ports } from "../../../base/ports.ts";
 import { formatDirectories } from "../../broker/identity/format.ts";
 import { META_PROPERTIES_FILE } from "../../broker/identity/meta-properties.ts";
 import { bootstrapFeatures, bootstrapRecords } from "../../broker/metadata/bootstrap.ts";
+import { record } from "../../broker/metadata/records/record.ts";
 import type { Replica } from "../../broker/partition/replica.ts";
 import { createTopic } from "../../client/admin/topics.ts";
 import { Client, type SocketClient } from "../../client/client.ts";
@@ -37,6 +38,8 @@ export class Site {
   /** What the nodes have logged. */
   readonly lines: string[] = [];
   readonly network: Network;
+  /** A part of the cluster id, for the next disk that is formatted. */
+  generation = 0;
 
   constructor(network: Network, name: "A" | "B" | "C", size: number, settings: Readonly<Record<string, string>> = {}) {
     const { world } = network;
@@ -149,11 +152,15 @@ export class Site {
       disk,
       nodeId,
       nowMs: clock.nowMs(),
-      clusterId: `SimulatedCluster${this.name}AAAAA`,
+      clusterId: `SimulatedCluster${this.name}${String(this.generation || "").padStart(4, "A")}A`,
       voters: null,
       directories: [{ path: "/data", id: directoryIdOf(nodeId, 1) }],
       metadataDirectory: "/data",
-      bootstrap: bootstrapRecords(bootstrapFeatures()),
+      // As on Apache Kafka, the producer ids begin at 0. Those of two clusters then collide, which is the harder case.
+      bootstrap: [
+        ...bootstrapRecords(bootstrapFeatures()),
+        record("ProducerIdsRecord", { brokerId: -1, brokerEpoch: -1, nextProducerId: 0 }),
+      ],
     });
   }
 }

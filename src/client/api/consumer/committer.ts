@@ -105,7 +105,9 @@ export class Committer {
 
   #warnOfUncommitted(offsets: readonly NextOffset[], reason: string): void {
     if (offsets.length === 0) return;
-    this.#options.connection.warn(`The offsets of ${offsets.map(partitionName).join(", ")} were not committed: ${reason}.`);
+    this.#options.connection.warn(
+      `The offsets of ${offsets.map(partitionName).join(", ")} were not committed: ${reason}.`,
+    );
   }
 
   #isOfOtherMember(given: NextOffset): boolean {

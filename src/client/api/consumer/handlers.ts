@@ -158,7 +158,10 @@ export function handlerFailed(
     const outage = causes.find(isOutageError);
     if (outage !== undefined) host.client.onLongOutage?.(outage);
     // A call to the cluster has already waited before it failed, but one to the registry has not.
-    return retry.delayMs(causes.some((each: RegistryError) => each.isRegistryOutage) ? REGISTRY_DELAY_STEP : 0, ports.random);
+    return retry.delayMs(
+      causes.some((each: RegistryError) => each.isRegistryOutage) ? REGISTRY_DELAY_STEP : 0,
+      ports.random,
+    );
   }
   // As in kafkajs, a first cause that is retriable outweighs the errors that wrap it.
   const isFinal = blame === "message" && (causes[0]?.retriable === false || isProgramError(causes));

@@ -36,6 +36,7 @@ export class Transactions {
   readonly #options: TransactionsOptions;
   readonly #groupCoordinators = new Map<string, CoordinatorConnection>();
   #queue: SendQueue | null = null;
+  #clusterId: string | null = null;
   #isOpen = false;
   /** The first failure in this epoch. The producer's sequences, or the coordinator's state, are unknown after it. */
   #failure: { readonly cause: unknown } | null = null;
@@ -49,7 +50,10 @@ export class Transactions {
       throw new KafkaJSNonRetriableError("This producer has an open transaction; commit or abort it first.");
     this.#isOpen = true;
     try {
-      const { open, queueOf } = this.#options;
+      const { client, open, queueOf } = this.#options;
+      // The producer id of another cluster means nothing here.
+      if (client.clusterId !== this.#clusterId) this.#queue = null;
+      this.#clusterId = client.clusterId;
       // `renew` fails for a producer that was fenced, which must not take the transactional id back.
       if (this.#queue === null) this.#queue = queueOf(await open());
       else if (this.#failure !== null || this.#queue.producer.transaction.hasUnansweredOffsets)
