@@ -48,6 +48,14 @@ const RESET_EPOCH = {
   ],
 };
 
+/** Our producer ids begin at a random block. So the blocks differ from Apache's, all by the same distance. */
+const BLOCK_START = /producerIdStart: Apache (\d+), Odradek (\d+)$/;
+function withoutBlockStarts(differences: readonly string[]): string[] {
+  const starts = differences.map((line) => BLOCK_START.exec(line)).filter((match) => match !== null);
+  expect(new Set(starts.map(([, theirs, ours]) => Number(ours) - Number(theirs))).size).toBeLessThan(2);
+  return differences.filter((line) => !BLOCK_START.test(line));
+}
+
 const recording = new RecordedResponses("raw");
 
 /** The keys of the APIs that a listener serves, in the shape of a case's responses. */
@@ -93,7 +101,7 @@ describe.skipIf(!have)("raw requests", () => {
         ofApache(one.title, (to) => runCase(to, one, sorts, [], { learned: () => settled(to, [to]), expected })),
         runCase(odradek, { ...one, steps }, sorts, [], { answers }),
       ]);
-      const found = differencesOf(theirs, ours.map(condensed)).filter(
+      const found = withoutBlockStarts(differencesOf(theirs, ours.map(condensed))).filter(
         (line) => !(hasRejoin && line.startsWith(`${OWN_REJOIN.step} `) && line.includes(" errorMessage: ")),
       );
       if (isKnown) expect(found, "no longer differs: take it from the list").not.toEqual([]);
