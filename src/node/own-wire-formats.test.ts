@@ -1,5 +1,6 @@
 /** The bytes of Odradek's own APIs and tagged fields. Other releases read them, so they must not change. */
 
+import { partitionsRecord } from "../broker/groups/share/records.ts";
 import { expect, test } from "bun:test";
 import { Reader } from "../../protocol/bytes/reader.ts";
 import { Writer } from "../../protocol/bytes/writer.ts";
@@ -195,6 +196,12 @@ test.each(["PartitionRecord", "PartitionChangeRecord"])("the first election in a
   const encoded = writeRecord({ type, version: 2, value });
   expect(readRecord(encoded).value).toEqual(value);
   expect(hex(encoded)).toMatchSnapshot();
+});
+
+test("the tagged field of a share group's partitions", () => {
+  const partitions = { initializing: new Map(), initialized: new Map(), deleting: new Set() };
+  const valueOf = (formerTopics) => hex(partitionsRecord("g", { ...partitions, formerTopics }, String).value);
+  expect([valueOf([]), valueOf(["t"])]).toEqual(["000001010100", "000001010101a09c0103020274"]);
 });
 
 test("the tagged field of a forwarded principal", () => {

@@ -22,7 +22,7 @@ const values = {
   tokenGroups: ["Group:a"],
 };
 /** round-trip.test.ts has these. */
-const storedRecords = ["PartitionRecord", "PartitionChangeRecord", "TransactionLogValue"];
+const storedRecords = ["PartitionRecord", "PartitionChangeRecord", "TransactionLogValue", "ShareGroupStatePartitionMetadataValue"];
 
 describe.skipIf(!apacheAvailable())("Apache Kafka", () => {
   let cluster = null;

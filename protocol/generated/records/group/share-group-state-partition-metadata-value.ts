@@ -2,11 +2,14 @@
 import type { Reader } from "../../../bytes/reader.ts";
 import type { Writer } from "../../../bytes/writer.ts";
 import type { RecordSchema } from "../../../message.ts";
+import * as own from "../../../own/values.ts";
 
 export interface ShareGroupStatePartitionMetadataValue {
   initializingTopics: TopicPartitionsInfo[];
   initializedTopics: TopicPartitionsInfo[];
   deletingTopics: TopicInfo[];
+  /** Odradek's own. */
+  formerTopics?: ReadonlyArray<string> | undefined;
 }
 
 export interface TopicPartitionsInfo {
@@ -27,8 +30,21 @@ export function readShareGroupStatePartitionMetadataValue(from: Reader, version:
   for (let left = from.compactArrayLength(19); left > 0; left--) initializedTopics.push(readTopicPartitionsInfo(from, version));
   const deletingTopics: TopicInfo[] = [];
   for (let left = from.compactArrayLength(18); left > 0; left--) deletingTopics.push(readTopicInfo(from, version));
-  from.skipTags();
-  return { initializingTopics, initializedTopics, deletingTopics };
+  let formerTopics: ShareGroupStatePartitionMetadataValue["formerTopics"];
+  for (let tags = from.unsignedVarint(); tags > 0; tags--) {
+    const tag = from.unsignedVarint();
+    const size = from.unsignedVarint();
+    switch (tag) {
+      case 20000: {
+        formerTopics = own.readField(from, size, (from) => Array.from({ length: from.compactArrayLength(1) }, () => from.compactString()));
+        break;
+      }
+      default: from.skip(size);
+    }
+  }
+  const value: ShareGroupStatePartitionMetadataValue = { initializingTopics, initializedTopics, deletingTopics };
+  if (formerTopics !== undefined) value.formerTopics = formerTopics;
+  return value;
 }
 
 export function writeShareGroupStatePartitionMetadataValue(to: Writer, value: ShareGroupStatePartitionMetadataValue, version: number): void {
@@ -38,7 +54,15 @@ export function writeShareGroupStatePartitionMetadataValue(to: Writer, value: Sh
   for (const each of value.initializedTopics) writeTopicPartitionsInfo(to, each, version);
   to.compactArrayLength(value.deletingTopics.length);
   for (const each of value.deletingTopics) writeTopicInfo(to, each, version);
-  to.noTags();
+  to.unsignedVarint(value.formerTopics !== undefined ? 1 : 0);
+  if (value.formerTopics !== undefined) {
+    const mark = to.openTag(20000);
+    to.compactArrayLength(value.formerTopics.length);
+    for (const each of value.formerTopics) {
+      to.compactString(each);
+    }
+    to.closeTag(mark);
+  }
 }
 
 export function readTopicPartitionsInfo(from: Reader, _version: number): TopicPartitionsInfo {

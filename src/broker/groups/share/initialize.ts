@@ -21,6 +21,8 @@ import {
 
 /** The start offset is determined when the partition is first fetched. */
 const UNINITIALIZED_OFFSET = -1;
+/** A group may read many short-lived topics, and all their names would be in one record. */
+const FORMER_TOPICS_MAX = 100;
 
 /** Returns null if there are no new partitions. */
 export function beginInitializing(change: ShareChange): InitializeShareGroupStateRequest | null {
@@ -28,9 +30,12 @@ export function beginInitializing(change: ShareChange): InitializeShareGroupStat
   const topics = newPartitions(change);
   if (topics.size === 0) return null;
   markInitializing(change, topics);
-  const offsets = inOrder(topics).map(([topicId, { partitions }]) => {
+  const { initialized, formerTopics = [] } = group.partitions ?? noPartitionsYet;
+  const readNames = new Set([...formerTopics, ...initialized.values().map(({ name }) => name)]);
+  const offsets = inOrder(topics).map(([topicId, { name, partitions }]) => {
     // A partition that is added to a topic which the group reads starts at 0, so that none of its records is skipped.
-    const startOffset = group.partitions?.initialized.has(topicId) === true ? 0 : UNINITIALIZED_OFFSET;
+    // So does one of a topic that was created again.
+    const startOffset = readNames.has(name) ? 0 : UNINITIALIZED_OFFSET;
     return [topicId, partitions.map((partition) => [partition, startOffset] as const)] as const;
   });
   return initializeRequest(group, offsets);
@@ -70,7 +75,7 @@ export function markInitializing(change: ShareChange, topics: TopicsWithPartitio
   const before = change.group.partitions ?? noPartitionsYet;
   const initializing = mergeTopics(before.initializing, topics);
   const deleting = new Set([...before.deleting].filter((topicId) => !initializing.has(topicId)));
-  change.storePartitions({ initializing, initialized: before.initialized, deleting });
+  change.storePartitions({ ...before, initializing, deleting });
 }
 
 export type PartitionsById = ReadonlyMap<string, readonly number[]>;
@@ -89,11 +94,13 @@ export function endInitializing(
       return [topicId, { name: context.topics.nameOf(topicId) ?? UNKNOWN_NAME, partitions }];
     }),
   );
-  const { initializing, initialized, deleting } = group.partitions ?? noPartitionsYet;
+  const { initializing, initialized, deleting, formerTopics } = group.partitions ?? noPartitionsYet;
+  const names = new Set(named.values().map(({ name }) => name));
   new ShareChange(context, group).storePartitions({
     initializing: subtractTopics(initializing, topics),
     initialized: mergeTopics(initialized, named),
     deleting,
+    formerTopics: formerTopics?.filter((name) => !names.has(name)),
   });
 }
 
@@ -124,9 +131,11 @@ export function removeDeletedTopics(
     new Map([...some].filter(([topicId]) => !removed.has(topicId)));
   for (const group of state.shareGroups.values()) {
     if (group.partitions === null) continue;
-    const { initializing, initialized, deleting } = group.partitions;
+    const { initializing, initialized, deleting, formerTopics = [] } = group.partitions;
     if (![...initializing.keys(), ...initialized.keys(), ...deleting].some((topicId) => removed.has(topicId))) continue;
+    const names = [...initialized].filter(([topicId]) => removed.has(topicId)).map(([, { name }]) => name);
     new ShareChange(context, group).storePartitions({
+      formerTopics: [...new Set([...formerTopics, ...names])].slice(-FORMER_TOPICS_MAX),
       initializing: without(initializing),
       initialized: without(initialized),
       deleting: new Set([...deleting].filter((topicId) => !removed.has(topicId))),

@@ -9,6 +9,8 @@ export interface SharePartitions {
   readonly initialized: TopicsWithPartitions;
   /** Ids of topics whose state is being deleted. */
   readonly deleting: ReadonlySet<string>;
+  /** The names of deleted topics that the group has read, oldest first. */
+  readonly formerTopics?: readonly string[] | undefined;
   /** When this was stored, or loaded. */
   readonly storedMs: number;
 }

@@ -81,6 +81,7 @@ function partitionsFrom(value: PartitionsValue): Omit<SharePartitions, "storedMs
     initializing: named(value.initializingTopics),
     initialized: named(value.initializedTopics),
     deleting: new Set(value.deletingTopics.map(({ topicId }) => topicId)),
+    ...(value.formerTopics && { formerTopics: value.formerTopics }),
   };
 }
 
@@ -116,7 +117,7 @@ export function currentRecord(groupId: string, member: ShareMember): ShardRecord
 /** `nameOf` names the topics whose state is being deleted. */
 export function partitionsRecord(
   groupId: string,
-  { initializing, initialized, deleting }: Omit<SharePartitions, "storedMs">,
+  { initializing, initialized, deleting, formerTopics = [] }: Omit<SharePartitions, "storedMs">,
   nameOf: (topicId: string) => string,
 ): ShardRecord {
   const named = (topics: TopicsWithPartitions): TopicPartitionsInfo[] =>
@@ -130,6 +131,7 @@ export function partitionsRecord(
     initializingTopics: named(initializing),
     initializedTopics: named(initialized),
     deletingTopics: ids.map(([topicId]) => ({ topicId, topicName: nameOf(topicId) })),
+    ...(formerTopics.length > 0 && { formerTopics: [...formerTopics] }),
   };
   return { key: framedKey(PartitionsKey, { groupId }), value: framedValue(PartitionsValue, value, 0) };
 }
