@@ -13,4 +13,9 @@ export const acknowledgeTypes = {
    * the partition, and changes nothing.
    */
   giveBack: 100,
+  /**
+   * Odradek's own: the record's handler has failed. It is a release if the group has a dead-letter queue or a delivery
+   * limit that the user has set, and otherwise a `giveBack`.
+   */
+  fail: 101,
 } as const;

@@ -72,14 +72,25 @@ function roughly(total: number): string {
   return total < 7_200 ? `about ${plural(Math.round(total / 60), "minute")}` : `about ${seconds(total)}`;
 }
 
-function Stall({ group: { verdict, offsets, members } }: { group: Group }): JSX.Element {
+function Stall({ group: { id, type, verdict, offsets, members } }: { group: Group }): JSX.Element {
   const stall = verdict.stall!;
   const name = partitionName(stall);
   const memberId = offsets.find((each) => partitionName(each) === name)?.memberId;
-  const owner = members.find(({ id }) => id === memberId);
+  const owner = members.find((each) => each.id === memberId);
   const { topic, partition, offset } = stall;
   // The list starts there too, for an offset that compaction or retention has removed.
   const record = topicUrl(topic, { partition, from: "offset", at: offset, record: `${partition}-${offset}` });
+  if (type.toLowerCase() === "share") {
+    return (
+      <Notice tone="bad" title={`The job at offset ${count(offset)} of ${name} holds up this queue.`}>
+        It keeps failing, or does not end
+        {stall.count > 1 && `, and so does one in ${plural(stall.count - 1, "other partition")}`}. Fix the handler, or
+        have it call <code>reject()</code>. To set such jobs aside, give the group a dead-letter queue. To drop them for
+        good, set <code>share.delivery.count.limit</code> for the group {id} with <code>odradek configs</code>.{" "}
+        <a href={record}>Show this record</a>
+      </Notice>
+    );
+  }
   return (
     <Notice tone="bad" title={`Stalled at offset ${count(offset)} of ${name}.`}>
       It has committed no progress there since {dateTime(stall.sinceMs)}

@@ -6,12 +6,15 @@ import { type GroupLag, groupLag, type PartitionLag } from "../../client/admin/l
 import type { Client } from "../../client/client.ts";
 import { isOutage } from "../../client/errors.ts";
 import { similar } from "../../common/config/spelling.ts";
+import { isRequestFailure } from "../../services/doctor/finding.ts";
 import type { ToolContext } from "../frame/context.ts";
 import { type Column, formatTable } from "../frame/text.ts";
 import { CommandFailed, connectionOptions, ToolError, tool } from "../frame/tool.ts";
 import { onInterrupt } from "../kafka-scripts/console-io/common.ts";
+import { connectionFlags } from "./common/diagnosis.ts";
 
 const GROUPS_AT_ONCE = 16;
+const VERDICT_WAIT_MS = 3_000;
 const CLEAR_SCREEN = "\x1b[H\x1b[2J";
 
 export const command = tool({
@@ -36,6 +39,7 @@ export const command = tool({
       else context.print(printable((groupId === undefined ? groupLines : partitionLines)(groups).join("\n")));
       for (const { group, problem } of groups)
         if (problem !== null) context.printError(printable(`${group}: ${problem}`));
+      for (const line of await heldQueueLines(client, groups, connectionFlags(options, context))) context.printError(printable(line));
       await context.io.flush();
       return Number(groups.some(({ problem }) => problem !== null));
     };
@@ -71,6 +75,21 @@ async function lagsOf(client: Client, groupId: string | undefined, context: Tool
     lags.push(...(await Promise.all(wanted.slice(at, at + GROUPS_AT_ONCE).map((each) => groupLag(client, each)))));
   }
   return lags.sort((a, b) => compareText(a.group, b.group));
+}
+
+/** Only the leaders know which job keeps failing, and they report that through the cluster's status. */
+async function heldQueueLines(client: Client, groups: readonly GroupLag[], connection: string): Promise<string[]> {
+  const behind = new Set(groups.filter(({ type, lag }) => type === "share" && lag).map(({ group }) => group));
+  if (behind.size === 0) return [];
+  const { readVerdict } = await import("../../services/doctor/read-verdict.ts");
+  // The lag is printed also for a user who may not read the status.
+  const verdict = await readVerdict(client, { connection, waitMs: VERDICT_WAIT_MS }).catch((failure: unknown) => {
+    if (!isRequestFailure(failure)) throw failure;
+    return null;
+  });
+  return (verdict?.findings ?? [])
+    .filter(({ code, subject = "" }) => code === "queue-held-up" && behind.has(subject))
+    .map(({ message, effect, fix }) => `${message} ${effect} ${fix}`);
 }
 
 /** Of the groups that read topics. A group of Connect workers, for example, has another. */

@@ -22,7 +22,7 @@ import { Outages } from "./outages.ts";
 import { Poller } from "./poller.ts";
 import { CLOSE_TIMEOUT_MS, type FetchSettings, fetchSettings, groupSettings } from "./settings.ts";
 import { ShareBuffer } from "./share-buffer.ts";
-import { type SharePartition, ShareSession } from "./share-session.ts";
+import { type OwnAcknowledgement, type SharePartition, ShareSession } from "./share-session.ts";
 import { ShareStarts } from "./share-starts.ts";
 import { Subscription } from "./subscription.ts";
 
@@ -57,6 +57,8 @@ function copyOf(record: ConsumerRecord): ConsumerRecord {
 export class ShareConsumer {
   /** The most records that the next fetch from a broker acquires. `max.poll.records` limits it too. */
   fetchRecordsMax: () => number = () => Infinity;
+  /** Called if a broker has no `giveBack`, as Apache Kafka. That is found out at the latest with its first redelivery. */
+  onCountsEveryDelivery: (() => void) | null = null;
   readonly #client: Client;
   readonly #events: ConsumerEvents;
   readonly #settings: FetchSettings;
@@ -80,7 +82,10 @@ export class ShareConsumer {
   /** The records that were polled and are not acknowledged yet. */
   readonly #polled = new Map<ConsumerRecord, ShareSession>();
   /** The records that wait for their session's next request, which gives them back. */
-  readonly #returning = new Map<ShareSession, ConsumerRecord[]>();
+  readonly #returning = {
+    giveBack: new Map<ShareSession, ConsumerRecord[]>(),
+    fail: new Map<ShareSession, ConsumerRecord[]>(),
+  };
   #isClosed = false;
   #acknowledgeFailure: string | null = null;
 
@@ -159,15 +164,16 @@ export class ShareConsumer {
   }
 
   /** Offers a polled record to the group again without using up its deliveries, or else polls it again itself. */
-  giveBack(record: ConsumerRecord): void {
+  giveBack(record: ConsumerRecord, type: OwnAcknowledgement = "giveBack"): void {
     const session = this.#polled.get(record);
     assert(session !== undefined, "the record was polled, and is not acknowledged");
     this.#polled.delete(record);
-    if (this.#returning.getOrInsertComputed(session, () => []).push(record) > 1) return;
+    const returning = this.#returning[type];
+    if (returning.getOrInsertComputed(session, () => []).push(record) > 1) return;
     this.#inTurn(session.nodeId, async () => {
-      const records = this.#returning.get(session) as ConsumerRecord[];
-      this.#returning.delete(session);
-      const kept = await session.giveBack(records).finally(this.#findLeadersIfLate(session.nodeId, 0));
+      const records = returning.get(session) as ConsumerRecord[];
+      returning.delete(session);
+      const kept = await session.giveBack(records, undefined, type).finally(this.#findLeadersIfLate(session.nodeId, 0));
       this.#buffer.add(session, kept, this.#client.ports.clock.ticksMs());
     });
   }
@@ -284,6 +290,8 @@ export class ShareConsumer {
       this.#scheduleUpkeep(nodeId, session, nowMs);
       this.#buffer.add(session, result.records, nowMs);
       failures = result.failures;
+      const repeated = this.onCountsEveryDelivery && result.records.find(({ deliveryCount }) => deliveryCount !== 1);
+      if (repeated) await session.probeGiveBack(repeated);
     } catch (failure) {
       failures = new Map(partitions.map((partition) => [partitionName(partition), failure]));
     }
@@ -322,6 +330,7 @@ export class ShareConsumer {
       groupId: this.#groupId,
       memberId: this.#membership.memberId,
       onAcknowledgeFailure: (failure) => this.#acknowledgeFailed((this.#client.explain(failure) as Error).message),
+      onCountsEveryDelivery: () => this.onCountsEveryDelivery?.(),
     });
   }
 

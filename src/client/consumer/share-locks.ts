@@ -43,6 +43,10 @@ export class ShareLocks {
     if (lock?.record === record) this.#locks.set(key, { ...lock, record: successor });
   }
 
+  forgetPartition(name: string): void {
+    for (const [key, { record }] of this.#locks) if (partitionName(record) === name) this.#locks.delete(key);
+  }
+
   /** The broker releases all records of a session that has ended. */
   forgetAll(): void {
     this.#locks.clear();

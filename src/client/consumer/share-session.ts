@@ -24,6 +24,8 @@ export interface SharePartition extends TopicPartition {
   readonly topicId: string;
 }
 
+export type OwnAcknowledgement = "giveBack" | "fail";
+
 export interface ShareSessionOptions {
   readonly client: Client;
   readonly settings: FetchSettings;
@@ -32,6 +34,8 @@ export interface ShareSessionOptions {
   readonly memberId: string;
   /** Why the broker rejected acknowledgements, or why they were lost. The records will be delivered again. */
   onAcknowledgeFailure(failure: unknown): void;
+  /** The broker has turned out to lack the acknowledge type `giveBack`. */
+  onCountsEveryDelivery?(): void;
 }
 
 export interface ShareFetchResult {
@@ -55,8 +59,9 @@ export class ShareSession {
   lockDurationMs = LOCK_DURATION_MS;
   readonly #options: ShareSessionOptions;
   #epoch = OPEN_EPOCH;
-  /** False once the broker has rejected the acknowledge type `giveBack`. */
-  #canGiveBack = true;
+  /** Apache Kafka has neither, and Odradek up to 1.0.0-rc.3 only `giveBack`. */
+  readonly #rejectedTypes = new Set<OwnAcknowledgement>();
+  #hasProbed = false;
   /** The partitions that the broker has in this session. */
   #partitions = new Map<string, SharePartition>();
   /** Also those that have left the session: their records can still be held. */
@@ -92,11 +97,14 @@ export class ShareSession {
   async fetch(wanted: readonly SharePartition[], recordsMax = Infinity): Promise<ShareFetchResult> {
     const { client, settings, nodeId, groupId, memberId } = this.#options;
     const previous = [...this.#partitions];
+    for (const each of wanted) this.#forgetIfRecreated(each);
     const acknowledged = this.#partitionsOf(this.#acknowledgements);
     this.#partitions = new Map([...acknowledged, ...wanted].map((each) => [partitionName(each), each]));
     for (const [key, partition] of this.#partitions) this.#everFetched.set(key, partition);
     const maxRecords = Math.min(recordsMax, settings.pollRecordsMax);
-    const forgotten = previous.filter(([key]) => !this.#partitions.has(key)).map(([, partition]) => partition);
+    const forgotten = previous
+      .filter(([key, { topicId }]) => this.#partitions.get(key)?.topicId !== topicId)
+      .map(([, partition]) => partition);
     const request = {
       groupId,
       memberId,
@@ -164,29 +172,51 @@ export class ShareSession {
    * Apache Kafka counts every release, so there only a first delivery is released: otherwise a record could reach its
    * limit without ever getting to a handler. Never rejects.
    */
-  async giveBack(records: readonly ConsumerRecord[], timeoutMs?: number): Promise<ConsumerRecord[]> {
+  async giveBack(
+    records: readonly ConsumerRecord[],
+    timeoutMs?: number,
+    type: OwnAcknowledgement = "giveBack",
+  ): Promise<ConsumerRecord[]> {
     const { client } = this.#options;
     const held = records.filter((record) => this.locks.holds(record, client.ports.clock.ticksMs()));
-    if (this.#canGiveBack && held.length > 0) {
-      try {
-        const { responses } = await this.#send(this.#topicsWith(held, acknowledgeTypes.giveBack), false, timeoutMs);
-        const results = responses.flatMap(({ partitions }) => partitions);
-        // A leader that has reloaded its state reports offsets that it does not know with this code too.
-        this.#canGiveBack = !results.some(
-          (each) => each.errorCode === code("INVALID_REQUEST") && !each.errorMessage?.includes("not found"),
-        );
-      } catch (failure) {
-        if (this.#acknowledgements.size > 0) this.#options.onAcknowledgeFailure(failure);
-        this.#reset();
-      }
-    }
+    const isReturned =
+      held.length === 0 ||
+      (type === "fail" && (await this.#sendOwn(held, "fail", timeoutMs))) ||
+      (await this.#sendOwn(held, "giveBack", timeoutMs));
     const kept = new Set<ConsumerRecord>();
-    for (const record of this.#canGiveBack ? [] : held) {
+    for (const record of isReturned ? [] : held) {
       if (this.mayKeep(record)) kept.add(record);
       else this.acknowledge(record, record.offset, record.offset, acknowledgeTypes.release);
     }
     for (const record of records) if (!kept.has(record)) this.locks.forget(record);
     return [...kept];
+  }
+
+  /** Finds out once whether the broker has `giveBack`, with an offset that no record has. Never rejects. */
+  async probeGiveBack(record: ConsumerRecord): Promise<void> {
+    if (this.#hasProbed || this.#epoch === OPEN_EPOCH) return;
+    this.#hasProbed = true;
+    await this.#sendOwn([{ ...record, offset: -1 }], "giveBack");
+  }
+
+  /** False if the broker does not have the type. If the request fails, the end of the session releases the records. */
+  async #sendOwn(records: readonly ConsumerRecord[], type: OwnAcknowledgement, timeoutMs?: number): Promise<boolean> {
+    if (this.#rejectedTypes.has(type)) return false;
+    try {
+      const { responses } = await this.#send(this.#topicsWith(records, acknowledgeTypes[type]), false, timeoutMs);
+      const results = responses.flatMap(({ partitions }) => partitions);
+      // A leader that has reloaded its state reports offsets that it does not know with this code too.
+      const isRejected = results.some(
+        (each) => each.errorCode === code("INVALID_REQUEST") && !each.errorMessage?.includes("not found"),
+      );
+      if (isRejected) this.#rejectedTypes.add(type);
+      if (isRejected && type === "giveBack") this.#options.onCountsEveryDelivery?.();
+      return !isRejected;
+    } catch (failure) {
+      if (this.#acknowledgements.size > 0) this.#options.onAcknowledgeFailure(failure);
+      this.#reset();
+      return true;
+    }
   }
 
   /** Whether `giveBack` can resolve with the record. */
@@ -253,6 +283,14 @@ export class ShareSession {
     check(response);
     this.#epoch = this.#epoch === 0x7fff_ffff ? 1 : this.#epoch + 1;
     if (response.acquisitionLockTimeoutMs > 0) this.lockDurationMs = response.acquisitionLockTimeoutMs;
+  }
+
+  /** The offsets of a deleted topic's records must not be acknowledged in the new one. */
+  #forgetIfRecreated(partition: SharePartition): void {
+    const key = partitionName(partition);
+    if ((this.#everFetched.get(key)?.topicId ?? partition.topicId) === partition.topicId) return;
+    this.#acknowledgements.delete(key);
+    this.locks.forgetPartition(key);
   }
 
   #reset(): void {

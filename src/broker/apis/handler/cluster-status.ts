@@ -10,7 +10,7 @@ export interface VerdictRequest extends StatusRequest {
   readonly skipsMirrors?: boolean;
 }
 
-/** A group with the finding `group-stalled`, at the partition in which it has waited longest. */
+/** A group with the finding `group-stalled` or `queue-held-up`, at the partition in which it has waited longest. */
 export interface GroupStall {
   readonly group: string;
   readonly topic: string;

@@ -24,6 +24,7 @@ const {
   reject: REJECT,
   renew: RENEW,
   giveBack: GIVE_BACK,
+  fail: FAIL,
 } = acknowledgeTypes;
 
 export interface Acknowledgement {
@@ -48,6 +49,8 @@ interface Run {
 
 export class Acknowledging {
   hasRenewed = false;
+  /** Of the records that have failed without using up a delivery. */
+  lowestFailed = Infinity;
   private readonly flights: Flights;
   private readonly change: Change;
   private readonly rules: ShareRules;
@@ -81,7 +84,7 @@ export class Acknowledging {
     start: number,
     previousLast: number,
   ) {
-    if (acknowledgeTypes.some((type) => type < GAP || (type > RENEW && type !== GIVE_BACK))) {
+    if (acknowledgeTypes.some((type) => type < GAP || (type > RENEW && type !== GIVE_BACK && type !== FAIL))) {
       return new KafkaError("INVALID_REQUEST", `Invalid acknowledge type: [${acknowledgeTypes.join(", ")}]`);
     }
     if (lastOffset < start) return null;
@@ -126,7 +129,9 @@ export class Acknowledging {
   }
 
   private applyType(span: Span, type: number): void {
-    if (type === GIVE_BACK) span.deliveryCount = Math.max(0, span.deliveryCount - 1);
+    const isUncounted = type === GIVE_BACK || (type === FAIL && this.rules.keepsUnacknowledged);
+    if (isUncounted && type === FAIL) this.lowestFailed = Math.min(this.lowestFailed, span.first);
+    if (isUncounted) span.deliveryCount = Math.max(0, span.deliveryCount - 1);
     if (type !== RENEW) {
       beginTransition(span, type === REJECT ? this.change.givenUp : stateAfter(type), this.change);
       return;
@@ -138,7 +143,7 @@ export class Acknowledging {
 }
 
 const stateAfter = (type: number): RecordState =>
-  type === ACCEPT ? "acknowledged" : type === RELEASE || type === GIVE_BACK ? "available" : "archived";
+  type === ACCEPT ? "acknowledged" : type === RELEASE || type === GIVE_BACK || type === FAIL ? "available" : "archived";
 
 /** Starts the span's transition out of the acquired state. It becomes final when the change is written. */
 export function beginTransition(span: Span, state: RecordState, change: Change): void {

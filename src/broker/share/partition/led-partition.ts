@@ -47,6 +47,15 @@ export interface Taken {
   readonly read: LogRead | null;
 }
 
+/** The oldest record that a group has not finished. */
+export interface OldestRecord {
+  readonly offset: number;
+  /** Its failures under this leader that have used up no delivery. */
+  readonly failures: number;
+  /** The group has as many records in flight as it may, and later ones wait for this one. */
+  readonly blocksOthers: boolean;
+}
+
 export type TakeRequest = Omit<AcquireRequest, "fetchOffset">;
 
 export interface TakeLimits {
@@ -176,6 +185,15 @@ export class LedPartition {
     const end = visibleEnd(this.replica, rules.readsCommitted ? "committed" : "highWatermark");
     if (this.isRemote && state.nextFetchOffset < end) return READ_BYTES_MAX;
     return readableBytes(this.replica, state.nextFetchOffset, end);
+  }
+
+  /** Null if no record is in flight. */
+  get oldestRecord(): OldestRecord | null {
+    const { state } = this;
+    if (state === null || state.recordsInFlight === 0 || state.startOffset < this.replica.log.logStartOffset) return null;
+    const isFull = state.recordsInFlight >= this.options.rules().recordLocksMax;
+    const blocksOthers = isFull && state.endOffset < this.replica.lastStableOffset;
+    return { offset: state.startOffset, failures: state.uncountedFailures, blocksOthers };
   }
 
   /** Whether the next records exist only in tiered storage. */

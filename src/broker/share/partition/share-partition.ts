@@ -45,6 +45,8 @@ export class SharePartition {
   private deletedTo = -Infinity;
   /** Archiving, and not yet taken by `takeDeadLetters`. */
   private deadLetters: DeadLetters[] = [];
+  /** How often the record at this offset has failed without using up a delivery, while it was the oldest. */
+  private failing = { offset: -1, count: 0 };
   /** When to call `expire`. No lock expires earlier. Infinity if no records are acquired. */
   wakeAtMs = Infinity;
 
@@ -76,6 +78,11 @@ export class SharePartition {
   /** All records below it are acknowledged or archived. */
   get startOffset(): number {
     return this.flights.first?.first ?? this.end;
+  }
+
+  /** The failures of the record at the start offset that have not brought it closer to a limit. */
+  get uncountedFailures(): number {
+    return this.failing.offset === this.startOffset ? this.failing.count : 0;
   }
 
   /** The first offset that was never fetched. */
@@ -164,6 +171,8 @@ export class SharePartition {
       this.settle(change, false, nowMs);
       throw error;
     }
+    if (acknowledging.lowestFailed === this.startOffset)
+      this.failing = { offset: this.startOffset, count: this.uncountedFailures + 1 };
     if (acknowledging.hasRenewed) this.wakeAtMs = Math.min(this.wakeAtMs, nowMs + rules.lockDurationMs);
     // Acknowledging deleted records persists the start offset, which marks them as finished.
     const isOfDeleted = (batches[0]?.firstOffset ?? Infinity) < this.deletedTo;

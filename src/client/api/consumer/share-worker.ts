@@ -2,7 +2,6 @@
  * One membership of a public share consumer: it runs the handlers, and makes a failed job wait for its next delivery.
  */
 import { BoundedMap } from "../../../../base/bounded-map.ts";
-import type { Cancel } from "../../../../base/ports.ts";
 import type { Client } from "../../client.ts";
 import { type Acknowledgement, ShareConsumer as Member } from "../../consumer/share-consumer.ts";
 import type { ConsumerRecord } from "../../requests/fetched-records.ts";
@@ -13,10 +12,11 @@ import { translate } from "../translate-errors.ts";
 import type { ShareConsumerConfig, ShareConsumerRunConfig } from "../types/consumer.ts";
 import { consumerEvents } from "./events.ts";
 import { Cancellation } from "./handler-call.ts";
-import { HandlerTimeoutError, isClusterFailure } from "./handlers.ts";
+import { blameFor, HandlerTimeoutError } from "./handlers.ts";
 import { messageOf } from "./messages.ts";
-import { DeadLetterQueue } from "./share-dead-letters.ts";
+import { GroupFailureRules } from "./share-failure-rules.ts";
 import { SharePace } from "./share-pace.ts";
+import { WaitingJobs } from "./share-waits.ts";
 import { ShutdownDeadline } from "./shutdown-deadline.ts";
 import type { Session } from "./supervisor.ts";
 import { TurnTaker } from "./turn-taker.ts";
@@ -28,6 +28,9 @@ const STOP_WAIT_MS = 300_000;
 const ATTEMPTS_BEFORE_WARNING = 5;
 /** A job that another member finishes is never removed from the count of attempts. */
 const COUNTED_JOBS_MAX = 100_000;
+const COUNTS_EVERY_DELIVERY =
+  "This broker counts every delivery of a job, as Apache Kafka does. Each restart of the worker that holds a job uses " +
+  "one up, and at share.delivery.count.limit (5) the broker gives the job up. To keep such jobs, give the group a dead-letter queue.";
 
 /** A job is "aborted" when `stop` waits for it no longer. */
 type Outcome = Acknowledgement | "outage" | "aborted";
@@ -47,18 +50,21 @@ export class ShareWorker implements Session {
   readonly #deadline = new ShutdownDeadline();
   /** Of the handlers that are running. */
   readonly #cancellations = new Set<Cancellation>();
-  /** The jobs that wait for their next delivery. They keep their locks, but occupy no handler. */
-  readonly #waiting = new Map<ConsumerRecord, Cancel>();
+  readonly #waiting: WaitingJobs;
+  /** The application has chosen how long a failed job waits. */
+  readonly #hasOwnDelays: boolean;
   /** By `jobName`: the number of its last failed attempt here, which the broker may not have counted. */
   readonly #attempts = new BoundedMap<string, number>(COUNTED_JOBS_MAX);
-  readonly #deadLetters: DeadLetterQueue;
+  readonly #rules: GroupFailureRules;
   readonly #assigned = Promise.withResolvers<void>();
   #isRunning = true;
+  #isClosed = false;
+  #crash: Error | null = null;
 
   constructor(
     client: Client,
     connection: Connection,
-    { groupId, shutdownTimeout }: ShareConsumerConfig,
+    { groupId, shutdownTimeout, retry }: ShareConsumerConfig,
     topics: readonly string[],
     config: ShareConsumerRunConfig,
   ) {
@@ -71,7 +77,10 @@ export class ShareWorker implements Session {
       warn: connection.warn,
       assignmentChanged: () => this.#assigned.resolve(),
     });
-    this.#deadLetters = new DeadLetterQueue(client, groupId);
+    this.#member.onCountsEveryDelivery = () => connection.warn(COUNTS_EVERY_DELIVERY);
+    this.#rules = new GroupFailureRules(client, groupId);
+    this.#waiting = new WaitingJobs(client, groupId);
+    this.#hasOwnDelays = retry?.initialRetryTime !== undefined;
     this.#turns = new TurnTaker(client.ports.clock);
   }
 
@@ -95,6 +104,7 @@ export class ShareWorker implements Session {
       if (outcome === "accept" || outcome === "reject") {
         this.#member.acknowledge(record, outcome);
         this.#attempts.delete(name);
+        this.#waiting.passed(record);
         pace.finished(startMs);
       } else if (outcome !== "aborted") this.#retryLater(this.#member.detach(record), attempt, outcome === "release");
       runningCount--;
@@ -114,6 +124,7 @@ export class ShareWorker implements Session {
       this.#isRunning = false;
       while (runningCount > 0) await nextFinish();
     }
+    if (this.#crash !== null) throw this.#crash;
   }
 
   stopping(): void {
@@ -133,7 +144,7 @@ export class ShareWorker implements Session {
 
   async close(): Promise<void> {
     // The waiting and the aborted jobs are given back, so that a deploy does not count toward their limit.
-    for (const cancel of this.#waiting.values()) cancel();
+    this.#isClosed = true;
     this.#waiting.clear();
     const closed = this.#member
       .close({ givesBack: true })
@@ -153,24 +164,36 @@ export class ShareWorker implements Session {
 
   /**
    * The broker has no delay of its own, and drops a job that has used up its deliveries. So a failure uses one up only
-   * if it can be the job's fault, and the job would end in a dead-letter queue.
+   * if it can be the job's fault, and the user has chosen a dead-letter queue or a limit.
    */
   #retryLater(record: ConsumerRecord, attempt: number, mayCount: boolean): void {
     const { retry, ports, warn } = this.#connection;
     this.#attempts.set(jobName(record), attempt);
-    const problem = mayCount ? this.#deadLetters.problem() : undefined;
-    const cancel = ports.clock.after(retry.delayMs(attempt - 1, ports.random), async () => {
-      const reason = await problem;
-      if (!this.#waiting.delete(record)) return;
-      if (reason === null) return this.#member.acknowledge(record, "release");
-      this.#member.giveBack(record);
-      if (reason === undefined || attempt < ATTEMPTS_BEFORE_WARNING) return;
+    const read = mayCount ? this.#rules.current() : null;
+    this.#waiting.add(record, retry.delayMs(attempt - 1, ports.random), async () => {
+      const { acknowledgement = "giveBack", problem = null } = (await read) ?? {};
+      if (this.#isClosed) return;
+      if (acknowledgement === "release") return this.#member.acknowledge(record, "release");
+      this.#member.giveBack(record, acknowledgement);
+      if (problem === null || attempt < ATTEMPTS_BEFORE_WARNING || attempt === record.deliveryCount) return;
       warn(
         `A job of ${partitionName(record)} keeps failing. It is retried until it succeeds, and can hold up its partition. ` +
-          `To set such jobs aside, give the group a dead-letter queue (${reason}). To drop one, call reject().`,
+          `To set such jobs aside, give the group a dead-letter queue (${problem}). To drop one, call reject().`,
       );
     });
-    this.#waiting.set(record, cancel);
+    void read?.then((rules) => {
+      // A member that may not read the settings sees from the delivery count that the broker counts the failures.
+      const isCounted = rules.acknowledgement === "fail" ? attempt > 1 && attempt === record.deliveryCount : rules.problem === null;
+      if (isCounted && !this.#hasOwnDelays) this.#waiting.shorten(record, rules);
+    });
+  }
+
+  /** Every job would fail in this way until the application is set up differently, so it ends as a consumer does. */
+  #crashIfLasting(error: Error, attempt: number): void {
+    const { retry } = this.#connection;
+    if (attempt <= retry.retries || !this.#isRunning) return;
+    this.#crash = retry.exceeded(error);
+    this.halt();
   }
 
   async #handle(record: ConsumerRecord, deliveryCount: number): Promise<Outcome> {
@@ -220,7 +243,9 @@ export class ShareWorker implements Session {
       });
       if (outcome !== "accept") return outcome;
       if (cancellation.reason?.name === "AbortError") return "aborted";
-      return isClusterFailure(error) ? "outage" : "release";
+      const blame = blameFor(error);
+      if (blame === "setup") this.#crashIfLasting(error, deliveryCount);
+      return blame === "outage" || blame === "setup" ? "outage" : "release";
     } finally {
       this.#cancellations.delete(cancellation);
     }

@@ -16,6 +16,7 @@ import { OWNER_SETTING } from "../../../common/config/topic-owner.ts";
 import { fetchAt } from "../../search/batches.ts";
 import { ConnectStatuses, workerIdIn } from "../applications/connect-statuses.ts";
 import { type CoordinatedPartition, findHangingTransactions } from "../applications/hanging-transactions.ts";
+import { HeldQueues } from "../applications/held-queues.ts";
 import type { LedLog } from "../applications/led-log.ts";
 import { pausedPartitions } from "../applications/paused-sinks.ts";
 import { type ReadPosition, StalledGroups } from "../applications/stalled-groups.ts";
@@ -38,6 +39,7 @@ export interface WatchedBroker extends Pick<Services, "nodeId" | "clock" | "clus
   readonly config: Pick<Services["config"], "get">;
   readonly replicas: Pick<Services["replicas"], "all" | "online" | "directories">;
   readonly groups: Pick<Services["groups"], "activeGroups" | "connectMembers" | "rebalancesOf">;
+  readonly sharePartitions: Pick<Services["sharePartitions"], "all">;
   readonly transactions: Pick<Services["transactions"], "listTransactions" | "describeTransaction">;
 }
 
@@ -54,6 +56,7 @@ export class ApplicationWatch {
   readonly #query: QueryPeer;
   readonly #groups: StalledGroups;
   readonly #waiting: WaitingRecords;
+  readonly #queues: HeldQueues;
   readonly #connect: ConnectStatuses;
   /** Of the check that is running. */
   #failure: string | null = null;
@@ -74,6 +77,7 @@ export class ApplicationWatch {
     this.#client = client;
     this.#query = query;
     this.#waiting = new WaitingRecords(broker.clusterClock);
+    this.#queues = new HeldQueues(broker.clusterClock);
     this.#connect = new ConnectStatuses(broker.clock);
     this.#groups = new StalledGroups({
       clock: broker.clusterClock,
@@ -104,11 +108,13 @@ export class ApplicationWatch {
     const connectGroups = await inSlices(clock, WORK, this.#connectGroups());
     const paused = await inSlices(clock, WORK, pausedPartitions(this.#active, this.#broker.clusterClock.nowMs()));
     this.#active = [];
+    const stallMs = this.#broker.config.get("odradek.status.group.stall.ms");
+    const heldQueues = await inSlices(clock, WORK, this.#queues.find([...this.#broker.sharePartitions.all()], stallMs));
     const [reason, lastMs] = [this.#failure, clock.ticksMs()];
     const firstMs = this.#gap !== null && lastMs - this.#gap.lastMs < CONSECUTIVE_MS ? this.#gap.firstMs : lastMs;
     this.#gap = reason === null ? null : { firstMs, lastMs };
     const gap = reason === null ? undefined : { reason, lastedMs: lastMs - firstMs };
-    return { hanging, stalled, paused, connectUnits, connectGroups, uncleanable, gap };
+    return { hanging, stalled, heldQueues, paused, connectUnits, connectGroups, uncleanable, gap };
   }
 
   /** @throws KafkaError rather than leave a transaction out */

@@ -17,6 +17,13 @@ export interface StalledGroup extends TopicPartition {
   readonly connector?: string | undefined;
 }
 
+/** A share partition, with its oldest unfinished record. */
+export interface HeldQueue extends Omit<StalledGroup, "count" | "connector"> {
+  /** Those that have used up no delivery. */
+  readonly failures: number;
+  readonly blocksOthers: boolean;
+}
+
 /** A sink stands at a record that its target rejects. Any member of the group can have written the two texts. */
 export interface PausedPartition extends Omit<StalledGroup, "count"> {
   /** It may quote the record. */
@@ -55,6 +62,8 @@ export interface ConnectGroups {
 export interface ApplicationReport {
   readonly hanging: readonly OpenTransactionFacts[];
   readonly stalled: readonly StalledGroup[];
+  /** Absent up to 1.0.0-rc.3. */
+  readonly heldQueues?: readonly HeldQueue[] | undefined;
   readonly paused: readonly PausedPartition[];
   readonly connectUnits: readonly ConnectUnit[];
   /** Absent up to 1.0.0-rc.2. */

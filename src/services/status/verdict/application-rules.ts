@@ -10,6 +10,7 @@ import type {
   BackupSchedule,
   ConnectGroups,
   ConnectUnit,
+  HeldQueue,
   OpenTransactionFacts,
   PausedPartition,
   StalledGroup,
@@ -96,14 +97,22 @@ function judgeApplications(facts: ApplicationFacts) {
     .filter((each) => isVisible(each) && facts.mayDescribe("GROUP", each.group))
     .filter(({ connector }) => connector === undefined || running.has(connector))
     .filter(({ group }) => !paused.some((each) => each.group === group));
-  return { reports, isVisible, connectors, paused, ofConnectors, stalled };
+  const held = reports
+    .flatMap((report) => report.heldQueues ?? [])
+    .filter((each) => isVisible(each) && facts.mayDescribe("GROUP", each.group))
+    .sort((a, b) => Number(b.blocksOthers) - Number(a.blocksOthers) || a.sinceMs - b.sinceMs);
+  const queues = Array.from(Map.groupBy(held, ({ group }) => group).values(), (same) => ({
+    ...(same[0] as HeldQueue),
+    count: same.length,
+  }));
+  return { reports, isVisible, connectors, paused, ofConnectors, stalled, queues };
 }
 
 /** For the console, which has no rule of its own. */
 export function applicationOverview(facts: ApplicationFacts): ApplicationOverview {
-  const { connectors, stalled } = judgeApplications(facts);
+  const { connectors, stalled, queues } = judgeApplications(facts);
   return {
-    stalls: new NameMap(stalled.map((each) => [each.group, each])),
+    stalls: new NameMap([...stalled, ...queues].map((each) => [each.group, each])),
     connectors: [...connectors.values()].flatMap((units) => {
       const own = units.find(({ task }) => task === null);
       if (own === undefined) return [];
@@ -115,12 +124,13 @@ export function applicationOverview(facts: ApplicationFacts): ApplicationOvervie
 }
 
 export function applicationRules(facts: StatusFacts): Finding[] {
-  const { reports, isVisible, paused, ofConnectors, stalled } = judgeApplications(facts);
+  const { reports, isVisible, paused, ofConnectors, stalled, queues } = judgeApplications(facts);
   const findings = [
     ...hangingFindings(reports.flatMap(({ hanging }) => hanging).filter(isVisible), facts),
     ...Array.from(Map.groupBy(paused, ({ group }) => group).values(), pausedFinding),
     ...ofConnectors,
     ...stalled.map((each) => stalledFinding(each, facts)),
+    ...queues.map((each) => queueFinding(each, facts)),
     ...reports.flatMap(({ broker, uncleanable }) =>
       compactionFindings(broker, uncleanable.filter(isVisible).map(partitionName)),
     ),
@@ -244,6 +254,26 @@ function stalledFinding({ group, sinceMs, ...position }: StalledGroup, facts: St
     message: `Group ${quoted(group)} has members, but ${stallText(position)}`,
     sinceMs,
     fix: `Check the log of that partition's consumer, which \`${command}\` names.`,
+  };
+}
+
+function queueFinding(queue: HeldQueue & { readonly count: number }, facts: StatusFacts): Finding {
+  const { group, offset, sinceMs, failures, blocksOthers, count } = queue;
+  const job = `job at offset ${offset} of ${partitionName(queue)}`;
+  const others = count > 1 ? ` So does one in ${counted(count - 1, "other partition")}.` : "";
+  const limit = commandLine(
+    facts,
+    `configs --alter --group ${isTypable(group) ? shellWord(group) : "NAME"} --add-config share.delivery.count.limit=5`,
+  );
+  return {
+    code: "queue-held-up",
+    subject: group,
+    message: `In share group ${quoted(group)}, the ${job} ${failures > 0 ? "keeps failing" : "stays unfinished"}.${others}`,
+    effect: blocksOthers
+      ? "The group gets no further jobs of that partition."
+      : "That partition stops once the group is share.partition.max.record.locks (2,000) jobs ahead.",
+    sinceMs,
+    fix: `Read the workers' log, and fix the handler or have it call reject(). To set such jobs aside, give the group a dead-letter queue. To drop them for good, run \`${limit}\`.`,
   };
 }
 

@@ -177,6 +177,8 @@ const applications = {
     text: "The log cleaner has given up a partition after an error." },
   "group-stalled": { severity: "problem", procedure: "status.md#a-group-has-stopped-advancing", sparesCluster: true,
     text: "A group has members and lag, and its offset in a partition has not moved for 15 minutes." },
+  "queue-held-up": { severity: "problem", procedure: "status.md#a-job-holds-up-its-queue", sparesCluster: true,
+    text: "The oldest job of a share group keeps failing without a delivery limit, or has held up its partition for 15 minutes." },
   "backup-overdue": { severity: "problem", procedure: "backup.md#when-a-backup-is-overdue", sparesCluster: true,
     text: "A scheduled backup has not completed in time." },
   "restore-unfinished": { severity: "problem", procedure: "backup.md#restoring", irreversible: "Deleting a topic",
