@@ -7,6 +7,7 @@ import { leaveGroup } from "../../broker/apis/13-leave-group.ts";
 import { describeGroups } from "../../broker/apis/15-describe-groups.ts";
 import { consumerGroupDescribe } from "../../broker/apis/69-consumer-group-describe.ts";
 import { streamsGroupDescribe } from "../../broker/apis/89-streams-group-describe.ts";
+import { describeShareGroupOffsets } from "../../broker/apis/90-describe-share-group-offsets.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import { decodeAssignment } from "../../client/requests/consumer-protocol.ts";
 import { call, eventually, NotYet, succeeded } from "./calls.ts";
@@ -44,6 +45,23 @@ async function offsetsOf(cluster: TestCluster, groupId: string): Promise<Map<str
   );
 }
 
+/** For a share group: by topic and partition, an offset below which all records are finished. Null for any other. */
+async function shareOffsetsOf(cluster: TestCluster, groupId: string): Promise<Map<string, Map<number, number>> | null> {
+  const coordinator = await coordinatorOf(cluster, groupId);
+  const [group] = (await call(coordinator, describeShareGroupOffsets, { groups: [{ groupId, topics: null }] })).groups;
+  const isOther = [code("UNSUPPORTED_VERSION"), code("GROUP_ID_NOT_FOUND")].includes(group?.errorCode ?? 0);
+  const topics = isOther ? [] : succeeded(group).topics;
+  if (topics.length === 0) return null;
+  const offsets = new Map<string, Map<number, number>>();
+  for (const { topicName, partitions } of topics) {
+    const started = partitions.map(succeeded).filter(({ startOffset }) => startOffset >= 0);
+    // The stored start offset moves only with the next acknowledgement, but the lag counts what is finished above it.
+    const finished = started.map(({ partitionIndex, startOffset, lag }) => [partitionIndex, lag === 0 ? Infinity : startOffset] as const);
+    offsets.set(topicName, new Map(finished));
+  }
+  return offsets;
+}
+
 /** So that a test's first consumer does not back off while the offsets topic is created. */
 export async function prepareCoordinator(cluster: TestCluster): Promise<void> {
   await eventually("create __consumer_offsets", () => offsetsOf(cluster, "any"));
@@ -52,14 +70,16 @@ export async function prepareCoordinator(cluster: TestCluster): Promise<void> {
 /** Caught up: no record lies at or after the committed offset. Markers and aborted records do not count. */
 export function waitForGroup(cluster: TestCluster, { groupId, topics, timeoutMs }: WaitSpec): Promise<void> {
   const attempt = async (): Promise<void> => {
+    const offsets = (await shareOffsetsOf(cluster, groupId)) ?? (await offsetsOf(cluster, groupId));
+    // After the offsets: the transaction that has committed them may have written to a repartition topic.
     await checkMarkersWritten(cluster);
-    const offsets = await offsetsOf(cluster, groupId);
     if (topics === undefined && offsets.size === 0)
       throw new NotYet("it has not committed an offset (waitForGroupReady waits until it can receive)");
     const assigned = (await assignedTopics(cluster, groupId)).filter((name) => cluster.image.topicsByName.has(name));
     for (const topic of topics ?? new Set([...offsets.keys(), ...assigned])) {
       for (const partition of topicOf(cluster, topic).partitions.keys()) {
         const committed = offsets.get(topic)?.get(partition);
+        if (committed === Infinity) continue;
         const spec = { topic, partition, uncommitted: false, encoding: "base64" } as const;
         for await (const { offset } of recordsFrom(cluster, spec, committed ?? 0)) {
           const hint =
@@ -77,6 +97,9 @@ async function assignedTopics(cluster: TestCluster, groupId: string): Promise<st
   const group = await consumerProtocolGroup(node, groupId);
   if (group !== null)
     return group.members.flatMap((member) => member.assignment.topicPartitions.map((each) => each.topicName));
+  const subtopologies = (await streamsGroup(node, groupId))?.topology?.subtopologies;
+  if (subtopologies)
+    return subtopologies.flatMap((each) => [...each.sourceTopics, ...each.repartitionSourceTopics.map(({ name }) => name)]);
   const [classic] = (await call(node, describeGroups, { groups: [groupId], includeAuthorizedOperations: false }))
     .groups;
   if (classic?.protocolType !== "consumer") return [];

@@ -120,6 +120,32 @@ test("the wait takes a number of members and topics, and says what is missing", 
   await expectReceived(first.values, second.values);
 });
 
+test("waitForGroup resolves when the jobs of a queue are done, also those of a transaction", async () => {
+  const kafka = new Kafka({ brokers: broker.brokers, logLevel: logLevel.NOTHING });
+  await using worker = kafka.shareConsumer({ groupId: "g" });
+  await using producer = kafka.producer({ transactionalId: "jobs" });
+  const [done, slow] = [[], Promise.withResolvers()];
+  await worker.subscribe({ topics: ["orders"] });
+  await worker.run({
+    concurrency: 2,
+    async eachMessage({ message }) {
+      if (String(message.value) === "slow") await slow.promise;
+      done.push(String(message.value));
+    },
+  });
+  const transaction = await producer.transaction();
+  await transaction.send({ topic: "orders", messages: ["slow", "quick"].map((value) => ({ partition: 0, value })) });
+  await transaction.commit();
+  await expect(broker.waitForGroup("g", { timeoutMs: 1_500 })).rejects.toThrow("offset 0 of orders-0");
+  slow.resolve();
+  await broker.waitForGroup("g");
+  expect(done.sort()).toEqual(["quick", "slow"]);
+});
+
+test("waitForGroup waits for the repartition topic of a streams application", async () => {
+  STREAMS
+});
+
 test.each(["consumer", "share"])("a %s group of the new protocols becomes ready", async (type) => {
   const kafka = new Kafka({ brokers: broker.brokers, logLevel: logLevel.NOTHING });
   await using consumer =
