@@ -4,6 +4,7 @@ import { KafkaError } from "../../protocol/errors.ts";
 import type { MetadataResponsePartition } from "../../protocol/generated/metadata.ts";
 import type { Client } from "./client.ts";
 import { isRetriable, topicFailureOf } from "./errors.ts";
+import { noteTopicId } from "./typed-encodings.ts";
 
 export interface PartitionLeader {
   /** -1 while the partition is offline. */
@@ -72,6 +73,7 @@ export class TopicMetadata {
         continue;
       }
       const partitions = topic.partitions.toSorted((a, b) => a.partitionIndex - b.partitionIndex);
+      noteTopicId(name, this.#client.properties.string("bootstrap.servers") ?? "", topic.topicId);
       if (partitions.length === 0) this.topics.delete(name);
       else this.topics.set(name, { name, topicId: topic.topicId, isInternal: topic.isInternal, partitions });
     }

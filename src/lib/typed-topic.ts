@@ -1,5 +1,6 @@
 /** A topic with the serdes of its keys and values, which are those of `odradek/streams`. */
 import type { Message } from "../client/api/types/producer.ts";
+import { type Encoding, encodings, watchTopic } from "../client/typed-encodings.ts";
 import {
   deserialize,
   loadRecord,
@@ -9,6 +10,7 @@ import {
   serialize,
   stringSerde,
 } from "../streams/serdes.ts";
+import { isRenewable, renewed } from "./renewable-serdes.ts";
 
 /** A message to send, with a key and a value that are not yet encoded. */
 export type TypedMessage<Key, Value> = Omit<Message, "key" | "value"> & {
@@ -36,6 +38,39 @@ export function typedTopic<Key = string, Value = string>(
 ): TypedTopic<Key, Value> {
   const keySerde = serdes.key ?? (stringSerde as Serde<unknown> as Serde<Key>);
   const valueSerde = serdes.value ?? (stringSerde as Serde<unknown> as Serde<Value>);
+  let current = withSerdes(topic, keySerde, valueSerde);
+  if (!isRenewable(keySerde) && !isRenewable(valueSerde)) return current;
+  const watch = watchTopic(topic);
+  let { era } = watch;
+  const follow = (): TypedTopic<Key, Value> => {
+    if (era.isOver) [era, current] = [watch.era, withSerdes(topic, renewed(keySerde), renewed(valueSerde))];
+    return current;
+  };
+  /** `earlier` is the result of a call whose schema ids are outdated. It gets the new keys and values. */
+  const encode = async (typed: readonly TypedMessage<Key, Value>[], earlier?: readonly EncodedMessage[]) => {
+    const pending = follow().encode(typed);
+    const ownEra = era;
+    const record = await pending;
+    // The application may add headers to the messages, or remove some from the array.
+    const messages = earlier ?? [...record.messages];
+    if (earlier !== undefined)
+      for (const [at, { key, value }] of record.messages.entries()) Object.assign(earlier[at] as object, { key, value });
+    const given = earlier === undefined ? [...typed] : typed;
+    const encoding: Encoding = { era: ownEra, repeat: async () => (await encode(given, messages)).encoding };
+    return { record, encoding };
+  };
+  return {
+    name: topic,
+    async encode(typed) {
+      const { record, encoding } = await encode(typed);
+      encodings.set(record.messages, encoding);
+      return record;
+    },
+    decode: (message) => follow().decode(message),
+  };
+}
+
+function withSerdes<Key, Value>(topic: string, keySerde: Serde<Key>, valueSerde: Serde<Value>): TypedTopic<Key, Value> {
   const pair: SerdePair = { keySerde, valueSerde };
   /** Opens the serdes once. After a failure, such as an unreachable registry, the next call tries again. */
   const opener = (isWritten: boolean): (() => Promise<void> | undefined) => {

@@ -17,6 +17,8 @@ export interface Delivery extends BatchOptions {
   /** Default: the producer's. */
   readonly acks?: number;
   readonly replicationTimeoutMs?: number;
+  /** Called before each attempt. If it returns an error, the batch fails with that instead of being sent. */
+  readonly objection?: (topic: string) => Error | null;
   /** Turns the finished batch into the one to send, for a codec that is asynchronous. */
   readonly rewrite?: (batch: Uint8Array) => Promise<Uint8Array>;
 }

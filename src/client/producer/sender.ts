@@ -65,7 +65,7 @@ export class Sender {
     const nowMs = clock.ticksMs();
     const ignoresLinger = this.#options.ignoresLinger();
     const isReady = (queue: PartitionQueue): boolean => queue.readyAtMs(ignoresLinger) <= nowMs;
-    const isSendable = (queue: PartitionQueue): boolean => isReady(queue) && !this.#awaitsRewrite(queue);
+    const isSendable = (queue: PartitionQueue): boolean => isReady(queue) && !this.#dropsNext(queue) && !this.#awaitsRewrite(queue);
     const all = withBatches(queues);
     // The batches of a closed client fail now, also those that wait for a leader.
     for (const queue of all) queue.expire(client.isClosed ? Infinity : nowMs);
@@ -115,6 +115,15 @@ export class Sender {
     }
     this.#isRenewing = false;
     this.wake();
+  }
+
+  #dropsNext(queue: PartitionQueue): boolean {
+    const batch = queue.peek();
+    const objection = batch.options.objection?.(queue.topic) ?? null;
+    if (objection === null) return false;
+    queue.drop(batch, objection);
+    this.wake();
+    return true;
   }
 
   #awaitsRewrite(queue: PartitionQueue): boolean {

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { failureHeaders } from "../../../src/client/api/consumer/retry-headers.ts";
+import { Kafka, logLevel } from "../../../src/client/api/index.ts";
 import { Producer } from "../../../src/client/producer/producer.ts";
 import { writeMaskingRules } from "../../../src/services/masking/store.ts";
 import { basic, passwordOf, startHttpCluster, withUsers } from "../../harness/http.ts";
@@ -153,6 +154,24 @@ test("a record in a retry topic stalls its group only when it is due", async () 
   expect(findings.filter(({ code }) => code === "group-stalled")).toMatchObject([{ subject: "stuck" }]);
   for (const commit of commits) await commit(1);
   await untilGone("group-stalled");
+});
+
+test("a queue's job that keeps failing is named by status, lag and the group's verdict", async () => {
+  await newTopic(client, "uploads", 1, {}, 3);
+  await ok("acls --add --allow-principal User:ANONYMOUS --operation Describe --group jobs --topic uploads");
+  const brokers = [`127.0.0.1:${cluster.nodes[0].listeners.broker[0].port}`];
+  const sasl = { mechanism: "plain", username: "admin", password: passwordOf("admin") };
+  const kafka = new Kafka({ brokers, sasl, logLevel: logLevel.NOTHING });
+  await using worker = kafka.shareConsumer({ groupId: "jobs", retry: { maxRetryTime: 100 } });
+  await worker.subscribe({ topics: ["uploads"] });
+  await worker.run({ eachMessage: ({ release }) => release() });
+  await write(client, "uploads", ["bad"]);
+  expect(await admin.untilFinding("queue-held-up")).toMatchObject({ subject: "jobs" });
+  expect((await ok("lag jobs")).stderr).toMatch(/"jobs", the job at offset 0 of uploads-0 .*delivery.count.limit=5/);
+  const stalled = { state: "stalled", stall: { topic: "uploads", offset: 0 } };
+  expect(await get("/groups/jobs")).toMatchObject({ type: "share", verdict: stalled });
+  await ok("configs --alter --group jobs --add-config share.delivery.count.limit=5");
+  await untilGone("queue-held-up");
 });
 
 test("a partition that the cleaner has given up", async () => {

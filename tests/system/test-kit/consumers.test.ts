@@ -1,7 +1,9 @@
 /** What a test with consumers meets first: new topics, idle fetches, and the wait for a group that can receive. */
 import { afterAll, afterEach, beforeAll, expect, test } from "bun:test";
-import { Kafka, logLevel } from "../../../src/lib/client.ts";
+import { Kafka, logLevel, Serdes, typedTopic } from "../../../src/lib/client.ts";
+import { Streams, StreamsBuilder } from "../../../src/streams/index.ts";
 import { startBroker, type TestBroker } from "../../../src/test-broker/kit/index.ts";
+import { temporary } from "../../harness/place.ts";
 import { until } from "../../harness/wait.ts";
 import { avro, registryAt } from "../../integration/registry/support.ts";
 import { connected, kafkaOf } from "./support.ts";
@@ -143,7 +145,39 @@ test("waitForGroup resolves when the jobs of a queue are done, also those of a t
 });
 
 test("waitForGroup waits for the repartition topic of a streams application", async () => {
-  STREAMS
+  const state = temporary("wait-for-streams");
+  const builder = new StreamsBuilder();
+  const counted = builder.stream("orders").groupBy((_key, word) => word).count();
+  // The second half is slow, so the input is committed long before the output.
+  counted.toStream().peek(() => Bun.sleepSync(100)).to("counts");
+  await broker.createTopic({ name: "counts" });
+  await broker.seed("orders", ["a", "b", "c"].map((value) => ({ key: "k", value })));
+  const properties = { "application.id": "words", "bootstrap.servers": broker.brokers.join(), "state.dir": state.path };
+  const app = new Streams(builder.build(), properties);
+  await app.start();
+  try {
+    await broker.waitForGroup("words");
+    expect((await broker.read("counts")).map(({ key }) => key).sort()).toEqual(["a", "b", "c"]);
+  } finally {
+    await app.close();
+    state.remove();
+  }
+});
+
+test("a typed topic that outlives its cluster uses the schema ids of the new registry", async () => {
+  const schemaOf = (...names) => JSON.stringify({ type: "record", name: "R", fields: names.map((name) => ({ name, type: "int" })) });
+  const typed = (topic, schema) => typedTopic(topic, { value: Serdes.SchemaRegistry({ url: broker.schemaRegistryUrl, schema }) });
+  const [written, read] = [typed("orders", schemaOf("order", "cents")), typed("orders")];
+  await using producer = await connected(new Kafka({ brokers: broker.brokers, logLevel: logLevel.NOTHING }).producer());
+  const roundTrip = async (value, reader) => {
+    await producer.send(await written.encode([{ value }]));
+    expect((await reader().decode((await broker.readBytes("orders"))[0])).value).toEqual(value);
+  };
+  await roundTrip({ order: 1, cents: 100 }, () => read);
+  await broker.reset();
+  await typed("other", schemaOf("cents", "order")).encode([]);
+  await roundTrip({ order: 17, cents: 9900 }, () => typed("orders"));
+  expect((await read.decode((await broker.readBytes("orders"))[0])).value).toEqual({ order: 17, cents: 9900 });
 });
 
 test.each(["consumer", "share"])("a %s group of the new protocols becomes ready", async (type) => {

@@ -1,5 +1,6 @@
 /** `send` and `sendBatch`, for a producer and for a transaction: the checks, tracing, and the errors. */
 import type { Delivery } from "../../producer/producer-batch.ts";
+import { type Encoding, encodings, OutdatedEncodingError, type TopicEra } from "../../typed-encodings.ts";
 import { compressionOf, isReplaced } from "../codecs.ts";
 import { abortable, type Connection } from "../connection.ts";
 import { CompressionTypes } from "../constants.ts";
@@ -65,7 +66,30 @@ export function createSender({
     }));
   }
 
-  function send(topicMessages: readonly TopicMessages[], options: SendOptions): Promise<RecordMetadata[]> {
+  /** By era, and by the delivery that it extends. Sends of one typed topic must share one, to share batches. */
+  const typedDeliveries = new WeakMap<TopicEra, WeakMap<Delivery, Delivery>>();
+
+  /** Its batches fail if their topic is replaced before they are sent. */
+  function withEra(delivery: Delivery, era: TopicEra): Delivery {
+    const objection = (topic: string): Error | null =>
+      era.isOver && topic === era.topic ? new OutdatedEncodingError(topic) : (delivery.objection?.(topic) ?? null);
+    return typedDeliveries
+      .getOrInsertComputed(era, () => new WeakMap())
+      .getOrInsertComputed(delivery, () => ({ ...delivery, objection }));
+  }
+
+  /** A transaction cannot go on after a failed send, so only a plain one is repeated. */
+  async function sendTyped(record: ProducerRecord, encoding: Encoding): Promise<RecordMetadata[]> {
+    const topicMessages = [{ topic: record.topic, messages: [...record.messages] }];
+    try {
+      return await send(topicMessages, record, [encoding]);
+    } catch (failure) {
+      if (!(failure instanceof OutdatedEncodingError) || isTransactional) throw failure;
+      return send(topicMessages, record, [await encoding.repeat()]);
+    }
+  }
+
+  function send(topicMessages: readonly TopicMessages[], options: SendOptions, typed?: readonly Encoding[]): Promise<RecordMetadata[]> {
     for (const { topic, messages } of topicMessages) {
       expect("topic", topic, is.name);
       expect("messages", messages, is.array);
@@ -73,7 +97,7 @@ export function createSender({
     }
     const { signal } = options;
     signal?.throwIfAborted();
-    const delivery = deliveryOf(options);
+    const delivery = typed?.reduce((each, { era }) => withEra(each, era), deliveryOf(options)) ?? deliveryOf(options);
     const start = (headers?: IHeaders): Promise<RecordMetadata[]> =>
       abortable(deliver({ topicMessages, delivery, headers, signal }), signal);
     if (!sendTracer.isOn) return start();
@@ -84,11 +108,16 @@ export function createSender({
   return {
     async send(given) {
       const record = checkOptions("send", given, recordRules, connection.warn);
+      const encoding = encodings.get(record.messages);
+      if (encoding !== undefined) return await sendTyped(record, encoding);
       return await send([{ topic: record.topic, messages: record.messages }], record);
     },
     async sendBatch(given) {
       const batch = checkOptions("sendBatch", given, batchRules, connection.warn);
-      return await send(merged(batch.topicMessages ?? []), batch);
+      const entries = batch.topicMessages ?? [];
+      const topicMessages = merged(entries);
+      const byEra = new Map(entries.flatMap(({ messages }) => encodings.get(messages) ?? []).map((each) => [each.era, each]));
+      return await send(topicMessages, batch, [...byEra.values()]);
     },
   };
 }
