@@ -44,6 +44,8 @@ export class OutdatedEncodingError extends Error {
   override readonly name = "OutdatedEncodingError";
 
   constructor(topic: string) {
-    super(`Topic ${topic} was created again after these messages were encoded, so their schema ids may be wrong. Encode them again.`);
+    super(
+      `Topic ${topic} was created again after these messages were encoded, so their schema ids may be wrong. Encode them again.`,
+    );
   }
 }

@@ -54,7 +54,8 @@ export function typedTopic<Key = string, Value = string>(
     // The application may add headers to the messages, or remove some from the array.
     const messages = earlier ?? [...record.messages];
     if (earlier !== undefined)
-      for (const [at, { key, value }] of record.messages.entries()) Object.assign(earlier[at] as object, { key, value });
+      for (const [at, { key, value }] of record.messages.entries())
+        Object.assign(earlier[at] as object, { key, value });
     const given = earlier === undefined ? [...typed] : typed;
     const encoding: Encoding = { era: ownEra, repeat: async () => (await encode(given, messages)).encoding };
     return { record, encoding };

@@ -1,6 +1,5 @@
 /** The bytes of Odradek's own APIs and tagged fields. Other releases read them, so they must not change. */
 
-import { partitionsRecord } from "../broker/groups/share/records.ts";
 import { expect, test } from "bun:test";
 import { Reader } from "../../protocol/bytes/reader.ts";
 import { Writer } from "../../protocol/bytes/writer.ts";
@@ -19,6 +18,7 @@ import { RestoreTopics } from "../../protocol/own/messages/restore-topics.ts";
 import { ReadRange, SalvageReplica } from "../../protocol/own/messages/salvage.ts";
 import { WriteSchemas } from "../../protocol/own/messages/write-schemas.ts";
 import { offsetForLeaderEpoch } from "../broker/apis/23-offset-for-leader-epoch.ts";
+import { partitionsRecord } from "../broker/groups/share/records.ts";
 import { HeartbeatWithHealth } from "../broker/metadata/controller/heartbeat-message.ts";
 import { readRecord, writeRecord } from "../broker/metadata/records/serde.ts";
 import { principalBytes, readPrincipal } from "../broker/security/forwarded-principal.ts";
@@ -200,8 +200,8 @@ test.each(["PartitionRecord", "PartitionChangeRecord"])("the first election in a
 
 test("the tagged field of a share group's partitions", () => {
   const partitions = { initializing: new Map(), initialized: new Map(), deleting: new Set() };
-  const valueOf = (formerTopics) => hex(partitionsRecord("g", { ...partitions, formerTopics }, String).value);
-  expect([valueOf([]), valueOf(["t"])]).toEqual(["000001010100", "000001010101a09c0103020274"]);
+  const stored = (formerTopics) => hex(partitionsRecord("g", { ...partitions, formerTopics }, String).value);
+  expect([stored([]), stored(["t"])]).toEqual(["000001010100", "000001010101a09c0103020274"]);
 });
 
 test("the tagged field of a forwarded principal", () => {

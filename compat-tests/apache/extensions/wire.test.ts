@@ -22,7 +22,12 @@ const values = {
   tokenGroups: ["Group:a"],
 };
 /** round-trip.test.ts has these. */
-const storedRecords = ["PartitionRecord", "PartitionChangeRecord", "TransactionLogValue", "ShareGroupStatePartitionMetadataValue"];
+const storedRecords = [
+  "PartitionRecord",
+  "PartitionChangeRecord",
+  "TransactionLogValue",
+  "ShareGroupStatePartitionMetadataValue",
+];
 
 describe.skipIf(!apacheAvailable())("Apache Kafka", () => {
   let cluster = null;

@@ -215,22 +215,29 @@ for (const [name, start] of Object.entries(clusters)) {
         expect(attempts).toEqual(digits(8).map((_, at) => `job ${at + 1}`));
       });
 
-      test(named("a share group's written limit is obeyed, and a worker warns where every delivery counts"), async () => {
-        await using h = harness(ours, broker.bootstrap);
-        const [topic, groupId, seen, lines] = [await h.filled(["bad"]), h.name("jobs"), [], []];
-        await using admin = h.kafka.admin();
-        const configEntries = [{ name: "share.delivery.count.limit", value: "3" }];
-        await admin.alterConfigs({ resources: [{ type: ours.ConfigResourceTypes.GROUP, name: groupId, configEntries }] });
-        const logCreator = () => (entry) => lines.push(entry.log.message);
-        await using worker = new ours.Kafka({ brokers: [broker.bootstrap], logCreator }).shareConsumer({ groupId });
-        await worker.subscribe({ topics: [topic], fromBeginning: true });
-        await worker.run({ eachMessage: ({ deliveryCount }) => Promise.reject(new Error(`${seen.push(deliveryCount)}`)) });
-        const client = await connect(broker.bootstrap);
-        using _ = { [Symbol.dispose]: () => client.close() };
-        await until(async () => (await shareGroupOffsets(client, groupId))[0]?.lag === 0);
-        expect(seen).toEqual([1, 2, 3]);
-        expect(lines.some((line) => line.includes("counts every delivery"))).toBe(name !== "Odradek");
-      });
+      test(
+        named("a share group's written limit is obeyed, and a worker warns where every delivery counts"),
+        async () => {
+          await using h = harness(ours, broker.bootstrap);
+          const [topic, groupId, seen, lines] = [await h.filled(["bad"]), h.name("jobs"), [], []];
+          await using admin = h.kafka.admin();
+          const configEntries = [{ name: "share.delivery.count.limit", value: "3" }];
+          await admin.alterConfigs({
+            resources: [{ type: ours.ConfigResourceTypes.GROUP, name: groupId, configEntries }],
+          });
+          const logCreator = () => (entry) => lines.push(entry.log.message);
+          await using worker = new ours.Kafka({ brokers: [broker.bootstrap], logCreator }).shareConsumer({ groupId });
+          await worker.subscribe({ topics: [topic], fromBeginning: true });
+          await worker.run({
+            eachMessage: ({ deliveryCount }) => Promise.reject(new Error(`${seen.push(deliveryCount)}`)),
+          });
+          const client = await connect(broker.bootstrap);
+          using _ = { [Symbol.dispose]: () => client.close() };
+          await until(async () => (await shareGroupOffsets(client, groupId))[0]?.lag === 0);
+          expect(seen).toEqual([1, 2, 3]);
+          expect(lines.some((line) => line.includes("counts every delivery"))).toBe(name !== "Odradek");
+        },
+      );
 
       test.skipIf(!isLong)(`a share group's jobs behind a long one go to another worker ${LONG_ONLY}`, async () => {
         await using h = harness(ours, broker.bootstrap);

@@ -39,7 +39,8 @@ export const command = tool({
       else context.print(printable((groupId === undefined ? groupLines : partitionLines)(groups).join("\n")));
       for (const { group, problem } of groups)
         if (problem !== null) context.printError(printable(`${group}: ${problem}`));
-      for (const line of await heldQueueLines(client, groups, connectionFlags(options, context))) context.printError(printable(line));
+      for (const line of await heldQueueLines(client, groups, connectionFlags(options, context)))
+        context.printError(printable(line));
       await context.io.flush();
       return Number(groups.some(({ problem }) => problem !== null));
     };

@@ -65,7 +65,8 @@ export class Sender {
     const nowMs = clock.ticksMs();
     const ignoresLinger = this.#options.ignoresLinger();
     const isReady = (queue: PartitionQueue): boolean => queue.readyAtMs(ignoresLinger) <= nowMs;
-    const isSendable = (queue: PartitionQueue): boolean => isReady(queue) && !this.#dropsNext(queue) && !this.#awaitsRewrite(queue);
+    const isSendable = (queue: PartitionQueue): boolean =>
+      isReady(queue) && !this.#dropsNext(queue) && !this.#awaitsRewrite(queue);
     const all = withBatches(queues);
     // The batches of a closed client fail now, also those that wait for a leader.
     for (const queue of all) queue.expire(client.isClosed ? Infinity : nowMs);

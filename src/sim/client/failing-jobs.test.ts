@@ -3,8 +3,8 @@ import { expect, setDefaultTimeout, test } from "bun:test";
 import { UpdateFeatures } from "../../../protocol/generated/update-features.ts";
 // The broker loads it for its first dead letter, and a simulation cannot wait for that.
 import "../../broker/internode/own-produce.ts";
-import { alterConfigs } from "../../client/admin/configs.ts";
 import { createAcls } from "../../client/admin/acls.ts";
+import { alterConfigs } from "../../client/admin/configs.ts";
 import { groupLag } from "../../client/admin/lag.ts";
 import { readVerdict } from "../../services/doctor/read-verdict.ts";
 import { numbered, Scenario } from "./scenario.ts";
@@ -75,7 +75,9 @@ scenario(
 scenario("status names a job that keeps failing, and its remedy lets the queue go on", async (s) => {
   const { client } = s.cluster.site;
   const findings = async () =>
-    (await readVerdict(client, { connection: "", waitMs: 5_000 })).findings.filter(({ code }) => code === "queue-held-up");
+    (await readVerdict(client, { connection: "", waitMs: 5_000 })).findings.filter(
+      ({ code }) => code === "queue-held-up",
+    );
   const { done } = await startWorker(s);
   await sendJobs(s, ["a", "bad", ...numbered("j", 2_998)]);
   await s.sleep(3_000);

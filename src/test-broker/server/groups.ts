@@ -56,7 +56,9 @@ async function shareOffsetsOf(cluster: TestCluster, groupId: string): Promise<Ma
   for (const { topicName, partitions } of topics) {
     const started = partitions.map(succeeded).filter(({ startOffset }) => startOffset >= 0);
     // The stored start offset moves only with the next acknowledgement, but the lag counts what is finished above it.
-    const finished = started.map(({ partitionIndex, startOffset, lag }) => [partitionIndex, lag === 0 ? Infinity : startOffset] as const);
+    const finished = started.map(
+      ({ partitionIndex, startOffset, lag }) => [partitionIndex, lag === 0 ? Infinity : startOffset] as const,
+    );
     offsets.set(topicName, new Map(finished));
   }
   return offsets;
@@ -99,7 +101,10 @@ async function assignedTopics(cluster: TestCluster, groupId: string): Promise<st
     return group.members.flatMap((member) => member.assignment.topicPartitions.map((each) => each.topicName));
   const subtopologies = (await streamsGroup(node, groupId))?.topology?.subtopologies;
   if (subtopologies)
-    return subtopologies.flatMap((each) => [...each.sourceTopics, ...each.repartitionSourceTopics.map(({ name }) => name)]);
+    return subtopologies.flatMap((each) => [
+      ...each.sourceTopics,
+      ...each.repartitionSourceTopics.map(({ name }) => name),
+    ]);
   const [classic] = (await call(node, describeGroups, { groups: [groupId], includeAuthorizedOperations: false }))
     .groups;
   if (classic?.protocolType !== "consumer") return [];

@@ -147,11 +147,20 @@ test("waitForGroup resolves when the jobs of a queue are done, also those of a t
 test("waitForGroup waits for the repartition topic of a streams application", async () => {
   const state = temporary("wait-for-streams");
   const builder = new StreamsBuilder();
-  const counted = builder.stream("orders").groupBy((_key, word) => word).count();
+  const counted = builder
+    .stream("orders")
+    .groupBy((_key, word) => word)
+    .count();
   // The second half is slow, so the input is committed long before the output.
-  counted.toStream().peek(() => Bun.sleepSync(100)).to("counts");
+  counted
+    .toStream()
+    .peek(() => Bun.sleepSync(100))
+    .to("counts");
   await broker.createTopic({ name: "counts" });
-  await broker.seed("orders", ["a", "b", "c"].map((value) => ({ key: "k", value })));
+  await broker.seed(
+    "orders",
+    ["a", "b", "c"].map((value) => ({ key: "k", value })),
+  );
   const properties = { "application.id": "words", "bootstrap.servers": broker.brokers.join(), "state.dir": state.path };
   const app = new Streams(builder.build(), properties);
   await app.start();
@@ -165,8 +174,10 @@ test("waitForGroup waits for the repartition topic of a streams application", as
 });
 
 test("a typed topic that outlives its cluster uses the schema ids of the new registry", async () => {
-  const schemaOf = (...names) => JSON.stringify({ type: "record", name: "R", fields: names.map((name) => ({ name, type: "int" })) });
-  const typed = (topic, schema) => typedTopic(topic, { value: Serdes.SchemaRegistry({ url: broker.schemaRegistryUrl, schema }) });
+  const schemaOf = (...names) =>
+    JSON.stringify({ type: "record", name: "R", fields: names.map((name) => ({ name, type: "int" })) });
+  const typed = (topic, schema) =>
+    typedTopic(topic, { value: Serdes.SchemaRegistry({ url: broker.schemaRegistryUrl, schema }) });
   const [written, read] = [typed("orders", schemaOf("order", "cents")), typed("orders")];
   await using producer = await connected(new Kafka({ brokers: broker.brokers, logLevel: logLevel.NOTHING }).producer());
   const roundTrip = async (value, reader) => {

@@ -140,7 +140,10 @@ function areValid(batches: readonly Acknowledgement[], mayRenew: boolean, isRene
     return (
       isInOrder &&
       isCounted &&
-      types.every((type) => (type >= 0 && type <= typeMax) || type === acknowledgeTypes.giveBack || type === acknowledgeTypes.fail)
+      types.every(
+        (type) =>
+          (type >= 0 && type <= typeMax) || type === acknowledgeTypes.giveBack || type === acknowledgeTypes.fail,
+      )
     );
   });
 }

@@ -190,7 +190,8 @@ export class LedPartition {
   /** Null if no record is in flight. */
   get oldestRecord(): OldestRecord | null {
     const { state } = this;
-    if (state === null || state.recordsInFlight === 0 || state.startOffset < this.replica.log.logStartOffset) return null;
+    if (state === null || state.recordsInFlight === 0 || state.startOffset < this.replica.log.logStartOffset)
+      return null;
     const isFull = state.recordsInFlight >= this.options.rules().recordLocksMax;
     const blocksOthers = isFull && state.endOffset < this.replica.lastStableOffset;
     return { offset: state.startOffset, failures: state.uncountedFailures, blocksOthers };

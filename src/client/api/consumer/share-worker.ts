@@ -183,7 +183,8 @@ export class ShareWorker implements Session {
     });
     void read?.then((rules) => {
       // A member that may not read the settings sees from the delivery count that the broker counts the failures.
-      const isCounted = rules.acknowledgement === "fail" ? attempt > 1 && attempt === record.deliveryCount : rules.problem === null;
+      const isCounted =
+        rules.acknowledgement === "fail" ? attempt > 1 && attempt === record.deliveryCount : rules.problem === null;
       if (isCounted && !this.#hasOwnDelays) this.#waiting.shorten(record, rules);
     });
   }

@@ -89,7 +89,11 @@ export function createSender({
     }
   }
 
-  function send(topicMessages: readonly TopicMessages[], options: SendOptions, typed?: readonly Encoding[]): Promise<RecordMetadata[]> {
+  function send(
+    topicMessages: readonly TopicMessages[],
+    options: SendOptions,
+    typed?: readonly Encoding[],
+  ): Promise<RecordMetadata[]> {
     for (const { topic, messages } of topicMessages) {
       expect("topic", topic, is.name);
       expect("messages", messages, is.array);
@@ -116,7 +120,9 @@ export function createSender({
       const batch = checkOptions("sendBatch", given, batchRules, connection.warn);
       const entries = batch.topicMessages ?? [];
       const topicMessages = merged(entries);
-      const byEra = new Map(entries.flatMap(({ messages }) => encodings.get(messages) ?? []).map((each) => [each.era, each]));
+      const byEra = new Map(
+        entries.flatMap(({ messages }) => encodings.get(messages) ?? []).map((each) => [each.era, each]),
+      );
       return await send(topicMessages, batch, [...byEra.values()]);
     },
   };
