@@ -5,11 +5,12 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { isLong } from "../../../base/testing/long.ts";
-import { startApache, startOdradek } from "../../../tests/harness/brokers.ts";
+import { startApache } from "../../../tests/harness/brokers.ts";
 import { RELEASE } from "../../../tests/harness/java.ts";
 import { apacheAvailable } from "../../../tests/harness/place.ts";
 import { Recording } from "../../../tests/harness/recording.ts";
 import { ScriptHost } from "../../../tests/harness/script-host.ts";
+import { startOdradek } from "./first-producer-id.ts";
 import { type Compared, steps } from "./group-script-steps.ts";
 import { ownScripts } from "./own-scripts.ts";
 import { printed, type Side, titleOf } from "./printed.ts";
@@ -37,9 +38,7 @@ async function output(side: Side, step: Compared, index: number): Promise<string
   const { contract } = await printed({ ...side, host: { ...side.host, run } }, step, index);
   if (step.script === "kafka-e2e-latency") return contract.replace(/\d+\.\d+(?= ms|$)|(?<=th = )\d+/gm, "<ms>");
   if (step.script !== "kafka-transactions") return contract;
-  // Our producer ids begin at a random multiple of 1,000 with ten digits, and Apache's at 0.
   return contract
-    .replace(/\b1\d{6}(\d{3})\b/g, (_, id) => String(Number(id)).padEnd(10))
     .replace(/(?<=\b\d{13} *\t)\d[\d ]{20}(?=\t)/g, "<duration>".padEnd(21))
     .replace(/\b\d{13}\b/g, "<time>".padEnd(13));
 }

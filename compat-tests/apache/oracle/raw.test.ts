@@ -6,11 +6,12 @@
 
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { ApiVersions, type ApiVersionsResponse } from "../../../protocol/generated/api-versions.ts";
-import { type Broker, startApache, startOdradek } from "../../../tests/harness/brokers.ts";
+import { type Broker, startApache } from "../../../tests/harness/brokers.ts";
 import { RELEASE } from "../../../tests/harness/java.ts";
 import { ERRORS_OF } from "../../../tests/harness/node-checks.ts";
 import { apacheAvailable } from "../../../tests/harness/place.ts";
 import { type AnyMessage, Wire } from "../../../tests/harness/wire.ts";
+import { startOdradek } from "./first-producer-id.ts";
 import { timelessSettings as settings } from "./fixed-time.ts";
 import { masks, sorts } from "./masks.ts";
 import { loadDefinitions } from "./raw/fill.ts";
@@ -47,14 +48,6 @@ const RESET_EPOCH = {
     "17 ShareGroupHeartbeat v1 | ShareGroupHeartbeat memberEpoch: Apache 2, Odradek 3",
   ],
 };
-
-/** Our producer ids begin at a random block. So the blocks differ from Apache's, all by the same distance. */
-const BLOCK_START = /producerIdStart: Apache (\d+), Odradek (\d+)$/;
-function withoutBlockStarts(differences: readonly string[]): string[] {
-  const starts = differences.map((line) => BLOCK_START.exec(line)).filter((match) => match !== null);
-  expect(new Set(starts.map(([, theirs, ours]) => Number(ours) - Number(theirs))).size).toBeLessThan(2);
-  return differences.filter((line) => !BLOCK_START.test(line));
-}
 
 const recording = new RecordedResponses("raw");
 
@@ -101,7 +94,7 @@ describe.skipIf(!have)("raw requests", () => {
         ofApache(one.title, (to) => runCase(to, one, sorts, [], { learned: () => settled(to, [to]), expected })),
         runCase(odradek, { ...one, steps }, sorts, [], { answers }),
       ]);
-      const found = withoutBlockStarts(differencesOf(theirs, ours.map(condensed))).filter(
+      const found = differencesOf(theirs, ours.map(condensed)).filter(
         (line) => !(hasRejoin && line.startsWith(`${OWN_REJOIN.step} `) && line.includes(" errorMessage: ")),
       );
       if (isKnown) expect(found, "no longer differs: take it from the list").not.toEqual([]);

@@ -1,3 +1,4 @@
+/** A request that identifies the peer of a new connection. */
 import type { AnyMessage } from "./api-versions.ts";
 
 /**

@@ -95,6 +95,7 @@ modelTest("the application gets every message, in order, and again only after a 
   timeoutMs: 600_000,
   mustReach: [
     ...(isLong ? ["crash", "a key outlasted its retries", "a shutdown cut a handler off"] : []),
+    ...(isLong ? ["a commit named another member's partition"] : []),
     "a handler timed out",
     "a retry topic was deleted",
     "dead letter",
@@ -103,6 +104,5 @@ modelTest("the application gets every message, in order, and again only after a 
     "unclean election",
     "the topic was created again",
     "a new cluster",
-    "a commit named another member's partition",
   ],
 });

@@ -22,7 +22,7 @@ export class ClusterData {
   readonly #files: StartupApply | null;
   /** The clock offset of each snapshot. */
   readonly #snapshots: number[] = [];
-  #nextProducerId = 0;
+  #nextProducerId = -1;
 
   /** Snapshots are kept beside `directory`. */
   constructor(cluster: TestCluster, options: Options, directory: string, files: StartupApply | null) {

@@ -138,8 +138,9 @@ test("waitForGroup resolves when the jobs of a queue are done, also those of a t
   const transaction = await producer.transaction();
   await transaction.send({ topic: "orders", messages: ["slow", "quick"].map((value) => ({ partition: 0, value })) });
   await transaction.commit();
-  await expect(broker.waitForGroup("g", { timeoutMs: 1_500 })).rejects.toThrow("offset 0 of orders-0");
+  const early = await broker.waitForGroup("g", { timeoutMs: 1_500 }).catch((error) => error);
   slow.resolve();
+  expect(early.message).toContain("offset 0 of orders-0");
   await broker.waitForGroup("g");
   expect(done.sort()).toEqual(["quick", "slow"]);
 });

@@ -1,4 +1,4 @@
-/** What a share group's settings do with a job that keeps failing: a delivery limit, or a dead-letter topic (KIP-1191). */
+/** What a share group does with a job that keeps failing: a delivery limit, or a dead-letter topic (KIP-1191). */
 import { apiVersionsOf, findNode } from "../../admin/cluster.ts";
 import { type ConfigEntry, type ConfigResourceType, configSources, describeConfigs } from "../../admin/configs.ts";
 import type { Client } from "../../client.ts";

@@ -57,7 +57,8 @@ export async function runCommand(
     case "seal":
       return sealPartition(services, command);
     case "reserveProducerIds":
-      return changeMetadata<number>(services, { change: "producerIds", from: command.from });
+      // With no id to reserve, a new cluster must still choose its first one at random.
+      return changeMetadata<number>(services, { change: "producerIds", from: command.from > 0 ? command.from : -1 });
     case "checkWritable":
       if (mirrorOf(services.image(), command.topic) === null) return NO_VALUE;
       throw notYet(`Topic ${command.topic} is still read-only on broker ${services.nodeId}.`);
