@@ -2,6 +2,7 @@
 import { expect, test } from "bun:test";
 import { Writer } from "../../../protocol/bytes/writer.ts";
 import { BrokerHeartbeat } from "../../../protocol/generated/broker-heartbeat.ts";
+import { DescribeCluster } from "../../../protocol/generated/describe-cluster.ts";
 import { OffsetForLeaderEpoch } from "../../../protocol/generated/offset-for-leader-epoch.ts";
 import { ownTags } from "../../../protocol/own/tags.ts";
 import { RELEASE } from "../../../tests/harness/java.ts";
@@ -13,6 +14,14 @@ const responses = {
     message: BrokerHeartbeat,
     plain: { throttleTimeMs: 1, errorCode: 0, isCaughtUp: true, isFenced: false, shouldShutDown: true },
     own: { clusterTime: { earliestMs: 7, hasMajority: true, latestMs: 9 }, knowsPins: true },
+  },
+  DescribeClusterResponse: {
+    message: DescribeCluster,
+    plain: {
+      ...{ throttleTimeMs: 1, errorCode: 0, errorMessage: null, endpointType: 1, clusterId: "c", controllerId: 1 },
+      ...{ brokers: [], clusterAuthorizedOperations: 0 },
+    },
+    own: { machines: [1] },
   },
   OffsetForLeaderEpochResponse: {
     message: OffsetForLeaderEpoch,

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { code } from "../../../protocol/errors.ts";
 import { requestFrame } from "../../../protocol/frame.ts";
 import { BrokerHeartbeat } from "../../../protocol/generated/broker-heartbeat.ts";
+import { DescribeCluster } from "../../../protocol/generated/describe-cluster.ts";
 import { DescribeQuorum } from "../../../protocol/generated/describe-quorum.ts";
 import { Envelope } from "../../../protocol/generated/envelope.ts";
 import { OffsetForLeaderEpoch } from "../../../protocol/generated/offset-for-leader-epoch.ts";
@@ -19,6 +20,7 @@ const values = {
   nowMs: 1,
   pins: Buffer.from("{}"),
   wantsLease: true,
+  wantsMachines: true,
   tokenGroups: ["Group:a"],
 };
 /** round-trip.test.ts has these. */
@@ -58,6 +60,12 @@ describe.skipIf(!apacheAvailable())("Apache Kafka", () => {
       const topics = [{ topic: "t", partitions: [{ partition: 0, currentLeaderEpoch: 0, leaderEpoch: 0 }] }];
       const { response } = await exchange("broker", OffsetForLeaderEpoch, 4, { replicaId: 9, topics, ...own });
       expect(response.topics).toHaveLength(1);
+      return response;
+    },
+    async DescribeClusterRequest(own) {
+      const request = { includeClusterAuthorizedOperations: false, endpointType: 1, includeFencedBrokers: true };
+      const { response } = await exchange("broker", DescribeCluster, 2, { ...request, ...own });
+      expect(response.brokers).toHaveLength(1);
       return response;
     },
     async DefaultPrincipalData(own) {

@@ -122,7 +122,10 @@ const OWN_FEATURES_PRINTED = [
   ),
   OWN_FEATURES.map((name) => `${name}: 0-${levelOf(name)}, `).join(""),
 ];
-const withoutOwnFeatures = (line: string) => OWN_FEATURES_PRINTED.reduce((rest, own) => rest.replace(own, ""), line);
+/** A controller registers its machine too. */
+const MACHINE_PRINTED = /\{"name":"odradek\.machine\.[^}]*\},|odradek\.machine\.[\w.-]+: 0-1, /g;
+const withoutOwnFeatures = (line: string) =>
+  OWN_FEATURES_PRINTED.reduce((rest, own) => rest.replace(own, ""), line.replace(MACHINE_PRINTED, ""));
 
 /** Requires the same view of both sides, and returns it. */
 async function same<View extends string | string[]>(

@@ -35,6 +35,7 @@ export interface LeaderlessReplica {
   readonly firstElection?: number | undefined;
   readonly replicas: readonly {
     readonly id: number;
+    readonly machine?: number;
     readonly isCandidate: boolean;
     readonly fsyncs: boolean;
     readonly isInRepair?: boolean;
