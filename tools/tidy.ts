@@ -42,9 +42,15 @@ const platformAllowed: readonly RegExp[] = [
   /^src\/services\/(apply|backup|doctor|http|ldap|masking|search|trust)\//,
   /^src\/cli\/(container|kafka-scripts|node\/demo|odradek-commands)\//,
   /^src\/cli\/frame\/(?!options\/|(failure|node-settings|running-node|start-arguments|terminal)\.ts)/,
-  /^src\/(connect|streams|test-broker)\//,
+  /^src\/(connect|test-broker)\//,
+  // The stores' files, the files that settings name, and the test driver.
+  /^src\/streams\/(client-file|platform|settings|test-driver)\.ts$/,
+  /^src\/streams\/state\/(disk-database|file-failure|lmdb-database|rocksdb-\w+|state-directory)\.ts$/,
   /^src\/sim\/microtasks\.ts$/,
 ];
+
+/** Streams also uses `Date` as a type of value, and hashes and compares with Node's pure functions. */
+const pureInStreams = /new Date\(text\)|import \{ (createHash|isDeepStrictEqual) \} from "node:\w+"/;
 
 /** The gateway and `apply` call any API under another identity, and metrics and the status read every component. */
 const takesPartOfNode = /^src\/services\/(?!http\/|apply\/startup\.ts|metrics\/|status\/node\/)/;
@@ -93,7 +99,7 @@ export function findingsOf(file: string, text: string): Finding[] {
   if (!isProductSource(file)) return findings;
   if (!/^(\/\*\*|\/\/|#!)/.test(text)) report(1, "no header comment that says what the file is for");
   lines.forEach((line, index) => {
-    const code = withoutComment(line);
+    const code = withoutComment(file.startsWith("src/streams/") ? line.replace(pureInStreams, "") : line);
     for (const banned of bannedIn(file)) if (banned.test(code)) report(index + 1, `names ${banned.source}`);
     if (takesPartOfNode.test(file) && /: Services\b(?!\[)/.test(code)) report(index + 1, "takes all of Services");
     if (onNode.test(file) && ownPause.test(code)) report(index + 1, "pauses outside the scheduler: use base/slices.ts");

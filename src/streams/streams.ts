@@ -1,13 +1,13 @@
 /** One instance of an application. Start more with the same `application.id`, and their group spreads the tasks. */
 
 import { messageOf } from "../../base/message-of.ts";
-import { clearTimeout, performance, setImmediate, setTimeout } from "../common/runtime/real-timers.ts";
 import { InvalidStateStoreError, StreamsError, TopologyError } from "./errors.ts";
 import { declareApplication } from "./json-values.ts";
+import { platformPorts, stderrLogger } from "./platform.ts";
+import type { StreamsPorts } from "./ports.ts";
 import { Instance } from "./runtime/instance.ts";
 import type { RestoreProgress } from "./runtime/restore.ts";
 import { type Settings, type StreamsConfig, settingsOf } from "./settings.ts";
-import { StateDirectory } from "./state/state-directory.ts";
 import type { StateStore } from "./state/state-store.ts";
 import {
   keyValueQueries,
@@ -72,6 +72,7 @@ export class Streams {
   readonly #plan: Plan;
   readonly #settings: Settings;
   readonly #options: StreamsOptions;
+  readonly #ports: StreamsPorts;
   readonly #logger: Logger;
   readonly #instance: Instance;
   readonly #started = Promise.withResolvers<void>();
@@ -82,7 +83,10 @@ export class Streams {
   #nextRestoreLogMs = 0;
 
   /** @throws StreamsError for an invalid topology or setting */
-  constructor(topology: Topology, config: StreamsConfig, options: StreamsOptions = {}) {
+  constructor(topology: Topology, config: StreamsConfig, options?: StreamsOptions);
+  /** @internal The simulator brings its own ports. */
+  constructor(topology: Topology, config: StreamsConfig, options: StreamsOptions, ports: StreamsPorts);
+  constructor(topology: Topology, config: StreamsConfig, options: StreamsOptions = {}, ports = platformPorts()) {
     if (!(topology instanceof Topology)) throw new TopologyError("Streams needs a Topology: call builder.build().");
     this.#plan = topology.plan();
     if (topology.parts.nodes.length === 0) throw new TopologyError("The topology reads no topic.");
@@ -95,9 +99,10 @@ export class Streams {
     }
     topology.defaults.bind(this.#settings.defaultSerdes);
     this.#options = options;
+    this.#ports = ports;
     this.#logger = options.logger ?? stderrLogger(this.#settings.applicationId);
     for (const warning of new Set(warnings)) this.#logger.warn(warning);
-    this.#instance = new Instance(this.#plan, this.#settings, {
+    this.#instance = new Instance(this.#plan, this.#settings, ports, {
       logger: this.#logger,
       onRunning: (isRunning) => this.#progressed(isRunning),
       onRestore: (progress, isStandby = false) => this.#restored(progress, isStandby),
@@ -139,9 +144,9 @@ export class Streams {
     const late = new StreamsError(
       `The instance did not close within ${timeoutMs} ms; its last records are not committed.`,
     );
-    const timer = setTimeout(() => this.#instance.abandon(late), timeoutMs);
+    const cancel = this.#ports.clock.after(timeoutMs, () => this.#instance.abandon(late));
     const failure = await this.#ended;
-    clearTimeout(timer);
+    cancel();
     if (failure !== null) throw failure;
   }
 
@@ -154,8 +159,7 @@ export class Streams {
       throw new StreamsError("cleanUp can be called only before start or after close.");
     }
     if (inspection.onStart !== null) return this.#cleaned;
-    const { stateDirectory, applicationId } = this.#settings;
-    this.#cleaned = this.#cleaned.then(() => StateDirectory.cleanUp(stateDirectory, applicationId));
+    this.#cleaned = this.#cleaned.then(() => this.#ports.deleteStoreFiles(this.#settings));
     return this.#cleaned;
   }
 
@@ -252,8 +256,8 @@ export class Streams {
     const { store, partition, startOffset, offset, endOffset, restored, isDone } = progress;
     if (restored === 0) return;
     if (isDone) this.#logger.info(`Restored ${restored} records into partition ${partition} of the store ${store}`);
-    else if (performance.now() >= this.#nextRestoreLogMs) {
-      this.#nextRestoreLogMs = performance.now() + RESTORE_LOG_INTERVAL_MS;
+    else if (this.#ports.clock.ticksMs() >= this.#nextRestoreLogMs) {
+      this.#nextRestoreLogMs = this.#ports.clock.ticksMs() + RESTORE_LOG_INTERVAL_MS;
       const percent = Math.floor((100 * (offset - startOffset)) / (endOffset - startOffset));
       this.#logger.info(
         `Restoring partition ${partition} of the store ${store}: ${percent} %, offset ${offset} of ${endOffset}`,
@@ -268,7 +272,7 @@ export class Streams {
     this.#become(failure === null ? "NOT_RUNNING" : "ERROR");
     if (failure === null || isClosing) this.#started.resolve();
     else if (!this.#hasRun) this.#started.reject(failure);
-    else setImmediate(this.#options.onError ?? rethrow, failure);
+    else this.#ports.clock.turnEnd(() => (this.#options.onError ?? rethrow)(failure));
     return failure;
   }
 
@@ -281,13 +285,4 @@ export class Streams {
 
 function rethrow(failure: unknown): void {
   throw failure;
-}
-
-function stderrLogger(applicationId: string): Logger {
-  const log = (level: string) => (message: string) => {
-    // A message may quote a record.
-    const line = message.replace(/\p{Cc}/gu, (character) => JSON.stringify(character).slice(1, -1));
-    process.stderr.write(`[${new Date().toISOString()}] ${level} [${applicationId}] ${line}\n`);
-  };
-  return { info: log("INFO"), warn: log("WARN") };
 }

@@ -6,6 +6,7 @@
 import { messageOf } from "../../base/message-of.ts";
 import type { NewRecord } from "../../protocol/records/builder.ts";
 import type { ConsumerRecord } from "../client/requests/fetched-records.ts";
+import { BunClock } from "../common/runtime/bun-clock.ts";
 import { StreamsError } from "./errors.ts";
 import { declareApplication } from "./json-values.ts";
 import { checked } from "./options.ts";
@@ -94,11 +95,12 @@ export class TopologyTestDriver {
     const settings = settingsOf({ "application.id": "test", ...config });
     declareApplication(settings.applicationId);
     const send = (topic: string, record: NewRecord): void => this.#write(topic, record);
+    const clock = new BunClock();
     this.#nowMs = wallClockMs;
     this.#testMs = wallClockMs;
     this.#plan = topology.plan();
     topology.defaults.bind(settings.defaultSerdes);
-    this.#failures = new Failures(settings.failures, { info: () => {}, warn: () => {} }, send);
+    this.#failures = new Failures(settings.failures, clock, { info: () => {}, warn: () => {} }, send);
     this.#failures.waitsOutOutages = false;
     for (const each of this.#plan.globals) this.#globals.set(each.store.name, globalStore(each, new MemoryDatabase()));
     const host: TaskHost = {
@@ -110,6 +112,7 @@ export class TopologyTestDriver {
       globals: this.#globals,
       plan: this.#plan,
       partitionCount: () => 1,
+      clock,
       nowMs: () => this.#nowMs,
       wake: () => this.#wake(),
       requestCommit: () => {},

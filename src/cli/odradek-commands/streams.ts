@@ -5,6 +5,7 @@ import { pathToFileURL } from "node:url";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { ClientError } from "../../client/errors.ts";
 import * as library from "../../streams/index.ts";
+import { platformPorts } from "../../streams/platform.ts";
 import { connect } from "../../streams/runtime/connection.ts";
 import { compareDeployed, type Deployment } from "../../streams/runtime/deployment.ts";
 import { inspection, runningApplications } from "../../streams/streams.ts";
@@ -58,8 +59,9 @@ async function compareFile(path: string, args: readonly string[], context: ToolC
   const warn = (message: string): void => context.warn(message);
   const results = [];
   for (const { plan, settings } of applications) {
-    const client = await connect(settings.consumer, warn);
-    const changes = await compareDeployed({ client, plan, settings, warn }).finally(() => client.close());
+    const ports = platformPorts();
+    const client = await connect(settings.consumer, warn, ports);
+    const changes = await compareDeployed({ client, ports, plan, settings, warn }).finally(() => client.close());
     results.push({ applicationId: settings.applicationId, isSafe: changes.every(({ refusal }) => !refusal), changes });
   }
   if (asJson) context.printJson(results);

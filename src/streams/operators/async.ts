@@ -108,7 +108,7 @@ class AsyncCalls implements AsyncWork {
     const aborted = new Promise<never>((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
     const timeOut = (): void =>
       controller.abort(new Error(`No result within max.poll.interval.ms (${task.asyncTimeoutMs}).`));
-    const timer = setTimeout(timeOut, task.asyncTimeoutMs);
+    const cancel = task.clock.after(task.asyncTimeoutMs, timeOut);
     this.#running.set(call, controller);
     try {
       const results = await Promise.race([this.#call(call.record.key, call.record.value, signal), aborted]);
@@ -119,7 +119,7 @@ class AsyncCalls implements AsyncWork {
       this.#failed.add(call);
     }
     this.#queue.finish(call);
-    clearTimeout(timer);
+    cancel();
     this.#running.delete(call);
     this.#startCalls();
     task.wake();

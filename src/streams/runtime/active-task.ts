@@ -7,9 +7,8 @@ import { partitionName } from "../../client/topic-partitions.ts";
 import { lostChangelogRefusal } from "../deploy/compare.ts";
 import { markFilled, markOf, markStores, wasFilled } from "../deploy/store-shapes.ts";
 import { StreamsError } from "../errors.ts";
+import type { StoreFiles } from "../ports.ts";
 import { openPair } from "../serdes.ts";
-import type { Settings } from "../settings.ts";
-import type { StateDirectory } from "../state/state-directory.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { ADOPTED_MARK, Adoption } from "../task/adoption.ts";
 import { decodeOffsetMetadata, encodeOffsetMetadata } from "../task/offset-metadata.ts";
@@ -25,8 +24,7 @@ import { checkTakeover } from "./takeover.ts";
 import type { TaskOffset, Writer } from "./writer.ts";
 
 export interface TaskContext extends RestoreContext {
-  readonly settings: Settings;
-  readonly directory: StateDirectory;
+  readonly directory: StoreFiles;
   readonly coordinator: CoordinatorConnection;
   readonly writer: Writer;
   readonly changelogs: ChangelogWatch;

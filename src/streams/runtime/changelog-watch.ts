@@ -2,9 +2,9 @@
  * Stops an instance whose changelog has been deleted. The group creates the topic again, but empty, so the instance
  * would go on with state that no other instance, and no restart, could restore.
  */
+import type { Cancel, Clock } from "../../../base/ports.ts";
 import type { Client } from "../../client/client.ts";
 import { TopicMetadata } from "../../client/topic-metadata.ts";
-import { clearInterval, setInterval } from "../../common/runtime/real-timers.ts";
 import { StreamsError } from "../errors.ts";
 
 const INTERVAL_MS = 10_000;
@@ -15,13 +15,15 @@ export class ChangelogWatch {
   readonly #metadata: TopicMetadata;
   readonly #onDeleted: (failure: StreamsError) => void;
   readonly #known = new Map<string, { readonly topicId: string; missing: number }>();
-  readonly #timer: ReturnType<typeof setInterval>;
+  readonly #clock: Clock;
+  #cancel: Cancel;
   #isChecking = false;
 
   constructor(client: Client, onDeleted: (failure: StreamsError) => void) {
     this.#metadata = new TopicMetadata(client, false);
     this.#onDeleted = onDeleted;
-    this.#timer = setInterval(() => void this.#check(), Math.max(100, Math.min(INTERVAL_MS, this.#metadata.maxAgeMs)));
+    this.#clock = client.ports.clock;
+    this.#cancel = this.#schedule();
   }
 
   /** When a task restores from the topic. @throws StreamsError if an earlier task knew another topic of this name */
@@ -31,7 +33,14 @@ export class ChangelogWatch {
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    this.#cancel();
+  }
+
+  #schedule(): Cancel {
+    return this.#clock.after(Math.max(100, Math.min(INTERVAL_MS, this.#metadata.maxAgeMs)), () => {
+      this.#cancel = this.#schedule();
+      void this.#check();
+    });
   }
 
   async #check(): Promise<void> {

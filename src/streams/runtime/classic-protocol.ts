@@ -4,7 +4,6 @@
  */
 import { ClassicGroup, NO_GENERATION } from "../../client/consumer/classic-group.ts";
 import { assignmentUserData, encodeSubscription } from "../../client/requests/consumer-protocol.ts";
-import { performance } from "../../common/runtime/real-timers.ts";
 import { assignAsLeader, type ClassicAssignment, fingerprintOf, fromUserData, toUserData } from "./classic-leader.ts";
 import {
   type GroupMember,
@@ -82,7 +81,7 @@ export class ClassicProtocol implements GroupProtocol {
     this.#mustJoin = JSON.stringify(assignment.matched) !== JSON.stringify(this.#assignment?.matched ?? {});
     this.#assignment = assignment;
     this.#layout = layout;
-    this.#watchAtMs = performance.now() + this.#watchIntervalMs();
+    this.#watchAtMs = this.#member.options.ports.clock.ticksMs() + this.#watchIntervalMs();
     member.hosts = assignment.hosts;
     member.checkStatus(assignment.status);
     member.assign(assignment);
@@ -116,7 +115,8 @@ export class ClassicProtocol implements GroupProtocol {
     }
     await this.#group.heartbeat({ purpose: HEARTBEAT_PURPOSE });
     this.#member.checkStatus(status);
-    if (this.#layout !== null && performance.now() >= this.#watchAtMs) void this.#watch(this.#layout);
+    if (this.#layout !== null && this.#member.options.ports.clock.ticksMs() >= this.#watchAtMs)
+      void this.#watch(this.#layout);
     await signal.wait(
       Math.min(options.settings.heartbeatIntervalMs, isMoving ? MOVING_INTERVAL_MS : this.#watchIntervalMs()),
     );
@@ -132,7 +132,7 @@ export class ClassicProtocol implements GroupProtocol {
   async #watch(assigned: Layout): Promise<void> {
     this.#watchAtMs = Infinity;
     const current = await prepareTopics(this.#member.options).catch(() => assigned);
-    this.#watchAtMs = performance.now() + this.#watchIntervalMs();
+    this.#watchAtMs = this.#member.options.ports.clock.ticksMs() + this.#watchIntervalMs();
     if (assigned !== this.#layout || JSON.stringify(current) === JSON.stringify(assigned)) return;
     this.#mustJoin = true;
     this.#member.signal.notify();

@@ -1,24 +1,20 @@
 /** The clients of an instance, and which of their failures pass. */
 
-import { readFileSync } from "node:fs";
 import { type ErrorName, KafkaError } from "../../../protocol/errors.ts";
 import { Client } from "../../client/client.ts";
 import { isError, lateCommitErrors } from "../../client/consumer/membership.ts";
 import { isOutage } from "../../client/errors.ts";
 import type { ClientProperties } from "../../client/properties.ts";
-import { BunClock } from "../../common/runtime/bun-clock.ts";
-import { BunRandom } from "../../common/runtime/bun-random.ts";
-import { FileDisk } from "../../common/runtime/disk/file-disk.ts";
-import { nodeNet } from "../../common/runtime/net/node-net.ts";
 import { UnavailableError } from "../errors.ts";
+import { platformPorts } from "../platform.ts";
+import type { StreamsPorts } from "../ports.ts";
 
-export function connect(properties: ClientProperties, warn: (message: string) => void): Promise<Client> {
-  return Client.create({
-    ports: { clock: new BunClock(), random: new BunRandom(), net: nodeNet, disk: new FileDisk() },
-    properties,
-    readFile: (path) => readFileSync(path),
-    onRetry: warn,
-  });
+export function connect(
+  properties: ClientProperties,
+  warn: (message: string) => void,
+  ports: StreamsPorts = platformPorts(),
+): Promise<Client> {
+  return Client.create({ ports, properties, readFile: ports.readFile, onRetry: warn });
 }
 
 /** The cluster or the registry cannot be reached. A running application waits for it without a limit. */

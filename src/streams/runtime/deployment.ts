@@ -7,6 +7,7 @@ import type { Client } from "../../client/client.ts";
 import { CHANGELOG_SUFFIX, compareState, type StateChange } from "../deploy/compare.ts";
 import { isStoreMark, wasFilled } from "../deploy/store-shapes.ts";
 import { StreamsError } from "../errors.ts";
+import type { StreamsPorts } from "../ports.ts";
 import type { Settings } from "../settings.ts";
 import { ADOPTED_MARK } from "../task/adoption.ts";
 import { decodeOffsetMetadata } from "../task/offset-metadata.ts";
@@ -21,6 +22,7 @@ import { hasRecords, unusedChangelogs } from "./takeover.ts";
 
 export interface Deployment {
   readonly client: Client;
+  readonly ports: StreamsPorts;
   readonly plan: Plan;
   readonly settings: Settings;
   warn(message: string): void;
@@ -110,19 +112,19 @@ async function extendRetention({ client, plan, settings }: Deployment, kept: rea
 }
 
 /** A lag does not show that: transaction markers and aborted records have offsets too. */
-async function topicsWithRecordsAfter({ settings, warn }: Deployment, offsets: Committed): Promise<string[]> {
-  const client = await connect(settings.consumer, warn);
-  const signal = new Signal();
+async function topicsWithRecordsAfter({ ports, settings, warn }: Deployment, offsets: Committed): Promise<string[]> {
+  const client = await connect(settings.consumer, warn, ports);
+  const signal = new Signal(ports.clock);
   const failures: unknown[] = [];
   const found = new Set<string>();
   try {
     const reader = new Reader(client, { wake: () => signal.notify(), warn, failed: (each) => failures.push(each) });
     await client.retry(() => reader.metadata.refresh([...new Set(offsets.map(({ topic }) => topic))]));
-    const endMs = performance.now() + client.apiTimeoutMs;
+    const endMs = ports.clock.ticksMs() + client.apiTimeoutMs;
     let waiting = offsets.map(({ topic, partition, offset }) => reader.add({ topic, partition }, offset, "earliest"));
     while (waiting.length > 0) {
       if (failures.length > 0) throw failures[0];
-      if (performance.now() > endMs) throw new StreamsError(`Cannot read ${waiting[0]?.topic} in time.`);
+      if (ports.clock.ticksMs() > endMs) throw new StreamsError(`Cannot read ${waiting[0]?.topic} in time.`);
       reader.fetch();
       await signal.wait(FETCH_WAIT_MS);
       for (const input of waiting) if (input.peek() !== null) found.add(input.topic);

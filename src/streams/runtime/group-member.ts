@@ -7,8 +7,8 @@ import type {
 import type { Client } from "../../client/client.ts";
 import { CLOSE_TIMEOUT_MS } from "../../client/consumer/settings.ts";
 import { CoordinatorConnection } from "../../client/coordinator-connection.ts";
-import { performance } from "../../common/runtime/real-timers.ts";
 import { StreamsError } from "../errors.ts";
+import type { StreamsPorts } from "../ports.ts";
 import type { HostInfo, Settings } from "../settings.ts";
 import type { Plan } from "../topology/plan.ts";
 import type { MatchedTopics } from "../topology/topics.ts";
@@ -37,6 +37,7 @@ export interface HostTasks extends HostInfo, Tasks {}
 
 export interface MemberOptions {
   readonly client: Client;
+  readonly ports: StreamsPorts;
   readonly settings: Settings;
   readonly plan: Plan;
   readonly processId: string;
@@ -117,12 +118,13 @@ export class GroupMember {
   readonly options: MemberOptions;
   readonly coordinator: CoordinatorConnection;
   /** Ends the wait for the next heartbeat. */
-  readonly signal = new Signal();
+  readonly signal: Signal;
   #statusSinceMs = new Map<number, number>();
 
   constructor(options: MemberOptions) {
     const { client, settings } = options;
     this.options = options;
+    this.signal = new Signal(client.ports.clock);
     this.coordinator = new CoordinatorConnection(client, "group", settings.applicationId);
     this.instanceId = client.properties.string("group.instance.id") || null;
   }
@@ -192,7 +194,7 @@ export class GroupMember {
 
   /** @throws StreamsError */
   checkStatus(status: readonly Status[]): void {
-    const nowMs = performance.now();
+    const nowMs = this.options.ports.clock.ticksMs();
     const sinceMs = new Map<number, number>();
     for (const { statusCode, statusDetail } of status) {
       if (statusCode === statusCodes.otherTopology) throw new OtherTopology();

@@ -1,16 +1,15 @@
 /** The loop of a running application: global tables, the group, and one session of tasks after the other. */
 
 import { messageOf } from "../../../base/message-of.ts";
+import type { Clock } from "../../../base/ports.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { listTopics, topicMetadata } from "../../client/admin/topics.ts";
 import type { Client } from "../../client/client.ts";
 import { throttled } from "../../client/throttled.ts";
-import { BunClock } from "../../common/runtime/bun-clock.ts";
-import { clearTimeout, performance, setTimeout } from "../../common/runtime/real-timers.ts";
 import { StreamsError, UnavailableError } from "../errors.ts";
+import { GLOBAL_TASK, type StoreFiles, type StreamsPorts } from "../ports.ts";
 import type { Settings } from "../settings.ts";
 import { globalStore } from "../state/global-store.ts";
-import { GLOBAL_TASK, StateDirectory } from "../state/state-directory.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { Failures, type Logger } from "../task/failures.ts";
 import { openSerdes } from "../topology/open-serdes.ts";
@@ -52,25 +51,29 @@ export class Instance {
   readonly #settings: Settings;
   readonly #events: InstanceEvents;
   readonly #warn: (message: string) => void;
-  readonly #signal = new Signal();
+  readonly #ports: StreamsPorts;
+  readonly #signal: Signal;
   readonly #followed: Restoration[] = [];
   readonly #partitionCounts = new Map<string, number>();
   #changelogs: ChangelogWatch | null = null;
   #client: Client | null = null;
   #processedBefore = 0;
-  #checkpointAtMs = performance.now() + CHECKPOINT_INTERVAL_MS;
+  #checkpointAtMs: number;
   readonly #stop = new AbortController();
   #membership: Membership | null = null;
   /** Before that, a cluster that cannot be reached is a failure of `start`. */
   #hasConnected = false;
   #failure: unknown = null;
 
-  constructor(plan: Plan, settings: Settings, events: InstanceEvents) {
+  constructor(plan: Plan, settings: Settings, ports: StreamsPorts, events: InstanceEvents) {
     this.#plan = plan;
     this.#settings = settings;
+    this.#ports = ports;
     this.#events = events;
-    this.#warn = throttled(new BunClock(), (message) => events.logger.warn(message));
-    this.failures = new Failures(settings.failures, events.logger, (topic, record, onRejected) =>
+    this.#signal = new Signal(ports.clock);
+    this.#checkpointAtMs = ports.clock.ticksMs() + CHECKPOINT_INTERVAL_MS;
+    this.#warn = throttled(ports.clock, (message) => events.logger.warn(message));
+    this.failures = new Failures(settings.failures, ports.clock, events.logger, (topic, record, onRejected) =>
       (this.session as Session).writer.send(topic, record, record.key, onRejected),
     );
   }
@@ -102,17 +105,26 @@ export class Instance {
 
   /** Resolves after `stop`, when everything is committed and closed. Rejects, after closing, with what stopped it. */
   async run(): Promise<void> {
-    const { applicationId, stateDirectory, consumer, stateAgeMsMax, lmdbBytesMax } = this.#settings;
+    const { applicationId, consumer } = this.#settings;
+    const ports = this.#ports;
     // Checks the names of the internal topics before anything is opened.
     const topology = groupTopology(this.#plan, this.#settings);
-    const directory = await StateDirectory.lock(stateDirectory, applicationId, { lmdbBytesMax, warn: this.#warn });
+    const directory = await ports.lockStoreFiles(this.#settings, this.#warn);
     try {
-      const client = await connect(consumer, this.#warn);
+      const client = await connect(consumer, this.#warn, ports);
       this.#client = client;
       const wake = (): void => this.#signal.notify();
       const reader = new Reader(client, { wake, warn: this.#warn, failed: (failure) => this.fail(failure) });
       const { onRestore } = this.#events;
-      const context = { client, reader, failures: this.failures, wake, warn: this.#warn, onRestore, stateAgeMsMax };
+      const context = {
+        client,
+        reader,
+        failures: this.failures,
+        wake,
+        warn: this.#warn,
+        onRestore,
+        settings: this.#settings,
+      };
       const existing = async (): Promise<string[]> =>
         (hasPatterns(this.#plan) ? await listTopics(client) : []).map(({ name }) => name);
       const prepareSerdes = async (): Promise<void> => {
@@ -121,7 +133,7 @@ export class Instance {
       };
       // Before the serdes register their schemas, and before the group creates topics.
       await this.#untilStopped(
-        prepareDeployment({ client, plan: this.#plan, settings: this.#settings, warn: this.#warn }),
+        prepareDeployment({ client, ports, plan: this.#plan, settings: this.#settings, warn: this.#warn }),
       );
       await this.#untilStopped(this.#waitForRegistry(client, prepareSerdes));
       if (this.#isStopping) return;
@@ -133,6 +145,7 @@ export class Instance {
       const stored = await StoredOffsets.read(this.#plan, directory);
       const membership = new Membership({
         client,
+        ports,
         settings: this.#settings,
         processId,
         plan: this.#plan,
@@ -181,7 +194,7 @@ export class Instance {
   /** Before the instance joins its group, where it would take tasks from instances that can run them. */
   async #checkTransactions(processId: string): Promise<void> {
     try {
-      (await Writer.open(this.#settings, processId, false, this.#warn, this.#stop.signal)).close();
+      (await Writer.open(this.#settings, this.#ports, processId, false, this.#warn, this.#stop.signal)).close();
     } catch (failure) {
       throw explainTransactionRefusal(failure, this.#settings.applicationId);
     }
@@ -218,7 +231,7 @@ export class Instance {
     this.#stop.signal.throwIfAborted();
   }
 
-  async #loadGlobals(context: RestoreContext, directory: StateDirectory): Promise<void> {
+  async #loadGlobals(context: RestoreContext, directory: StoreFiles): Promise<void> {
     const { client, reader } = context;
     for (const spec of this.#plan.globals) {
       const store = globalStore(spec, directory.database(GLOBAL_TASK, spec.store.name));
@@ -251,14 +264,14 @@ export class Instance {
     if (this.#failure !== null) throw this.#failure;
     const hasMoved = this.#followed.map((each) => each.step()).includes(true);
     const needed = hasMoved ? neededCheckpoint(this.#followed.map(({ store }) => store.bytes)) : null;
-    if (needed !== null || performance.now() >= this.#checkpointAtMs) {
+    if (needed !== null || this.#ports.clock.ticksMs() >= this.#checkpointAtMs) {
       for (const each of this.#followed) each.checkpoint(needed === "all");
-      this.#checkpointAtMs = performance.now() + CHECKPOINT_INTERVAL_MS;
+      this.#checkpointAtMs = this.#ports.clock.ticksMs() + CHECKPOINT_INTERVAL_MS;
     }
     return hasMoved;
   }
 
-  async #runSessions(context: RestoreContext, directory: StateDirectory, membership: Membership): Promise<void> {
+  async #runSessions(context: RestoreContext, directory: StoreFiles, membership: Membership): Promise<void> {
     const settings = this.#settings;
     const host = { failures: this.failures, globals: this.globals, plan: this.#plan };
     const changelogs = new ChangelogWatch(context.client, (failure) => this.#stopWriting(failure));
@@ -268,7 +281,6 @@ export class Instance {
       limit: new TransactionLimit(settings.producer.int("transaction.timeout.ms", 0, 1)),
       ...context,
       plan: this.#plan,
-      settings,
       directory,
       membership,
       host,
@@ -278,12 +290,17 @@ export class Instance {
     while (!this.#isStopping) {
       try {
         await this.#untilStopped(context.client.retry(() => context.client.metadata([])));
-        const writer = await Writer.open(settings, directory.processId, holds, this.#warn, this.#stop.signal).catch(
-          (failure) => {
-            if (this.#isStopping && this.#failure === null) return null;
-            throw failure;
-          },
-        );
+        const writer = await Writer.open(
+          settings,
+          this.#ports,
+          directory.processId,
+          holds,
+          this.#warn,
+          this.#stop.signal,
+        ).catch((failure) => {
+          if (this.#isStopping && this.#failure === null) return null;
+          throw failure;
+        });
         if (writer === null) return;
         this.#hasConnected = true;
         await this.#runSession(new Session({ ...shared, writer }));
@@ -316,7 +333,7 @@ export class Instance {
       await session.commit("all");
     } catch (failure) {
       // After a recoverable failure the next producer aborts the transaction.
-      if (!isRecoverable(failure)) await abortQuickly(session.writer);
+      if (!isRecoverable(failure)) await abortQuickly(session.writer, this.#ports.clock);
       throw failure;
     } finally {
       this.session = null;
@@ -327,8 +344,8 @@ export class Instance {
 }
 
 /** If this fails, the coordinator aborts the transaction when it times out. */
-async function abortQuickly(writer: Writer): Promise<void> {
-  const timer = setTimeout(() => writer.close(), ABORT_TIMEOUT_MS);
+async function abortQuickly(writer: Writer, clock: Clock): Promise<void> {
+  const cancel = clock.after(ABORT_TIMEOUT_MS, () => writer.close());
   await writer.abort().catch(() => {});
-  clearTimeout(timer);
+  cancel();
 }

@@ -15,6 +15,7 @@ function memberOn(transport) {
   const settings = settingsOf({ "application.id": "app" });
   return new Membership({
     client,
+    ports: client.ports,
     settings,
     plan: { subtopologies: [] },
     storedOffsets: () => [],

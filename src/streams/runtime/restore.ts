@@ -8,8 +8,8 @@ import { allOffsets, listOffsets, offsetTimes } from "../../client/admin/leaders
 import type { Client } from "../../client/client.ts";
 import { isError } from "../../client/consumer/membership.ts";
 import { partitionName } from "../../client/topic-partitions.ts";
-import { performance } from "../../common/runtime/real-timers.ts";
 import { RecordError } from "../errors.ts";
+import type { Settings } from "../settings.ts";
 import { type ByteStore, isWindowed } from "../state/byte-store.ts";
 import { GlobalStore, UndecodableRecord } from "../state/global-store.ts";
 import type { FollowedRecord, StateStore } from "../state/state-store.ts";
@@ -41,8 +41,7 @@ export interface RestoreContext {
   readonly client: Client;
   readonly reader: Reader;
   readonly failures: Failures;
-  /** `state.cleanup.dir.max.age.ms` */
-  readonly stateAgeMsMax: number;
+  readonly settings: Settings;
   wake(): void;
   warn(message: string): void;
   onRestore(progress: RestoreProgress, isStandby?: boolean): void;
@@ -88,12 +87,14 @@ async function isTooOld(
   isBehind: boolean,
 ): Promise<boolean> {
   const limitMs = Math.min(
-    context.stateAgeMsMax,
+    context.settings.stateAgeMsMax,
     isBehind ? await tombstoneRetentionMs(context.client, store.topic) : Infinity,
   );
   if (ageMs <= limitMs) return false;
   const setting =
-    limitMs === context.stateAgeMsMax ? "state.cleanup.dir.max.age.ms" : `the delete.retention.ms of ${store.topic}`;
+    limitMs === context.settings.stateAgeMsMax
+      ? "state.cleanup.dir.max.age.ms"
+      : `the delete.retention.ms of ${store.topic}`;
   context.warn(`Discarding a local file of the store ${store.spec.name}: it is older than ${setting}.`);
   return true;
 }
@@ -122,7 +123,7 @@ export class Restoration {
   readonly #follows: boolean;
   /** As in the last checkpoint. It advances only while the store has all of its topic. */
   #currentAtMs: number;
-  #checkpointByMs = performance.now() + CHECKPOINT_AGE_MS_MAX;
+  #checkpointByMs: number;
 
   /**
    * The end is the high watermark, not the last stable offset: records of an open transaction of the task's last owner
@@ -135,6 +136,7 @@ export class Restoration {
     follows = partition === null,
   ): Promise<Restoration> {
     const { topic } = store;
+    const { clock } = context.client.ports;
     const info = context.reader.metadata.topics.get(topic);
     const indexes = partition === null ? (info?.partitions.map((_, index) => index) ?? []) : [partition];
     const places = indexes.map((index) => ({ topic, partition: index }));
@@ -157,7 +159,7 @@ export class Restoration {
     const isBehind = ranges.some(({ place, end }) => savedAt(place.partition) < end);
     const isUsable =
       isInLog &&
-      !(await isTooOld(context, store, Date.now() - saved.currentAtMs, isBehind)) &&
+      !(await isTooOld(context, store, clock.nowMs() - saved.currentAtMs, isBehind)) &&
       (!(store instanceof GlobalStore) || (await store.loadRows()));
     if (partition !== null && saved !== null && saved.topicId !== topicId) {
       context.warn(
@@ -178,7 +180,7 @@ export class Restoration {
         isDone: false,
       };
     });
-    return new Restoration(context, store, topicId, partitions, follows, isUsable ? saved.currentAtMs : Date.now());
+    return new Restoration(context, store, topicId, partitions, follows, isUsable ? saved.currentAtMs : clock.nowMs());
   }
 
   private constructor(
@@ -190,6 +192,7 @@ export class Restoration {
     currentAtMs: number,
   ) {
     this.#currentAtMs = currentAtMs;
+    this.#checkpointByMs = context.client.ports.clock.ticksMs() + CHECKPOINT_AGE_MS_MAX;
     this.#context = context;
     this.store = store;
     this.#topicId = topicId;
@@ -251,14 +254,15 @@ export class Restoration {
       this.#offsets[first.input.partition] = writtenTo;
     }
     const { bytes } = this.store;
-    const isDue = isForced || bytes.isWorthCheckpoint || performance.now() >= this.#checkpointByMs;
+    const { clock } = this.#context.client.ports;
+    const isDue = isForced || bytes.isWorthCheckpoint || clock.ticksMs() >= this.#checkpointByMs;
     const isCurrent = this.isDone && !(this.#follows && this.#partitions.some(({ input }) => input.isBehind));
     // A store without writes must not look old at the next start.
-    const needsNewTime = isCurrent && Date.now() - this.#currentAtMs >= CHECKPOINT_AGE_MS_MAX;
+    const needsNewTime = isCurrent && clock.nowMs() - this.#currentAtMs >= CHECKPOINT_AGE_MS_MAX;
     if ((bytes.pendingWrites === 0 && !needsNewTime) || !isDue) return;
-    if (isCurrent) this.#currentAtMs = Date.now();
+    if (isCurrent) this.#currentAtMs = clock.nowMs();
     bytes.checkpoint({ topicId: this.#topicId, offsets: this.#offsets, currentAtMs: this.#currentAtMs });
-    this.#checkpointByMs = performance.now() + CHECKPOINT_AGE_MS_MAX;
+    this.#checkpointByMs = clock.ticksMs() + CHECKPOINT_AGE_MS_MAX;
   }
 
   stop(): void {

@@ -4,8 +4,8 @@
  */
 
 import { messageOf } from "../../../base/message-of.ts";
+import type { Clock } from "../../../base/ports.ts";
 import { deleteRecords } from "../../client/admin/leaders.ts";
-import { performance } from "../../common/runtime/real-timers.ts";
 import { StreamsError } from "../errors.ts";
 import type { TaskHost } from "../task/task.ts";
 import type { Plan, Subtopology } from "../topology/plan.ts";
@@ -41,6 +41,7 @@ export class Session {
   readonly writer: Writer;
   processedRecords = 0;
   readonly #options: SessionOptions;
+  readonly #clock: Clock;
   readonly #context: TaskContext;
   readonly #host: Omit<TaskHost, "cacheBytesMax"> & { cacheBytesMax: number };
   readonly #losses: number;
@@ -57,19 +58,21 @@ export class Session {
   constructor(options: SessionOptions) {
     const { settings, membership, writer, signal } = options;
     this.#options = options;
+    this.#clock = options.client.ports.clock;
     this.writer = writer;
     this.#losses = membership.losses;
     this.#committer = membership.committer(this.#losses);
-    this.#commitAtMs = performance.now() + settings.commitIntervalMs;
-    this.#checkpointAtMs = performance.now() + CHECKPOINT_INTERVAL_MS;
-    this.#purgeAtMs = performance.now() + settings.purgeIntervalMs;
+    this.#commitAtMs = this.#clock.ticksMs() + settings.commitIntervalMs;
+    this.#checkpointAtMs = this.#clock.ticksMs() + CHECKPOINT_INTERVAL_MS;
+    this.#purgeAtMs = this.#clock.ticksMs() + settings.purgeIntervalMs;
     this.#host = {
       ...options.host,
       applicationId: settings.applicationId,
       asyncTimeoutMs: settings.pollIntervalMsMax,
       idleMs: settings.idleMs,
       cacheBytesMax: settings.cacheBytes,
-      nowMs: Date.now,
+      clock: this.#clock,
+      nowMs: () => this.#clock.nowMs(),
       wake: () => signal.notify(),
       requestCommit: () => {
         this.#commitAtMs = 0;
@@ -116,12 +119,13 @@ export class Session {
     const stores = running.flatMap(({ restorations }) => restorations.map(({ store }) => store.bytes));
     const needed = neededCheckpoint(stores);
     const isStarting = running.some((each) => each.hasUncommittedStart);
-    const isDue = performance.now() >= this.#commitAtMs || isStarting || this.#isAtLimit;
+    const isDue = this.#clock.ticksMs() >= this.#commitAtMs || isStarting || this.#isAtLimit;
     if (needed !== null || writer.needsCommit || isDue) await this.commit(needed);
     else if (writer.isFull) await writer.waitForSpace();
     if (hasWorked || isStarting) return 0;
-    const punctuateMs = Math.min(...running.map(({ task }) => task.wallClockPunctuations.nextDueMs)) - Date.now();
-    return Math.max(1, Math.min(IDLE_WAIT_MS, punctuateMs, this.#commitAtMs - performance.now()));
+    const punctuateMs =
+      Math.min(...running.map(({ task }) => task.wallClockPunctuations.nextDueMs)) - this.#clock.nowMs();
+    return Math.max(1, Math.min(IDLE_WAIT_MS, punctuateMs, this.#commitAtMs - this.#clock.ticksMs()));
   }
 
   /** Commits all tasks together, because they share a transaction. */
@@ -136,19 +140,19 @@ export class Session {
       // All offsets, also unchanged ones: they are what makes the coordinator check that the member owns the tasks.
       // They also replace the offsets of an earlier transaction's request that has arrived late.
       const offsets = running.map((each) => each.offsets());
-      const startMs = performance.now();
+      const startMs = this.#clock.ticksMs();
       await writer.commit(this.#committer, offsets.flat());
-      this.#options.limit.committed(this.#uncommittedRecords, performance.now() - startMs);
+      this.#options.limit.committed(this.#uncommittedRecords, this.#clock.ticksMs() - startMs);
       for (const [index, each] of running.entries()) each.committed(offsets[index] ?? []);
     }
     this.#uncommittedRecords = 0;
     // From its end, so that slow commits still leave a whole interval for processing.
-    this.#commitAtMs = performance.now() + settings.commitIntervalMs;
-    if (checkpoint !== null || performance.now() >= this.#checkpointAtMs) {
+    this.#commitAtMs = this.#clock.ticksMs() + settings.commitIntervalMs;
+    if (checkpoint !== null || this.#clock.ticksMs() >= this.#checkpointAtMs) {
       for (const each of this.#all()) each.checkpoint(checkpoint === "all");
-      this.#checkpointAtMs = performance.now() + CHECKPOINT_INTERVAL_MS;
+      this.#checkpointAtMs = this.#clock.ticksMs() + CHECKPOINT_INTERVAL_MS;
     }
-    if (performance.now() >= this.#purgeAtMs) this.#cleanUp(running);
+    if (this.#clock.ticksMs() >= this.#purgeAtMs) this.#cleanUp(running);
   }
 
   /** Without a commit. */
@@ -190,9 +194,9 @@ export class Session {
   #watchAbsentInputs(): boolean {
     const { reader, settings } = this.#options;
     const waiting = this.#running().filter(({ absentTopics }) => absentTopics.length > 0);
-    if (waiting.length > 0 && performance.now() >= this.#metadataAtMs) {
+    if (waiting.length > 0 && this.#clock.ticksMs() >= this.#metadataAtMs) {
       const ageMs = Math.min(settings.consumer.int("metadata.max.age.ms", Infinity), ABSENT_INPUT_INTERVAL_MS);
-      this.#metadataAtMs = performance.now() + ageMs;
+      this.#metadataAtMs = this.#clock.ticksMs() + ageMs;
       // The fetches of the same topics report a failure.
       reader.metadata.refresh([...new Set(waiting.flatMap(({ absentTopics }) => absentTopics))]).catch(() => {});
     }
@@ -250,9 +254,9 @@ export class Session {
       each instanceof StandbyTask || each.state === "restoring";
     const restoring = this.#all().filter(isRestoring);
     if (restoring.length === 0) return false;
-    const endMs = performance.now() + SLICE_MS;
+    const endMs = this.#clock.ticksMs() + SLICE_MS;
     let hasWorked = false;
-    for (let hasMoved = true; hasMoved && performance.now() < endMs; hasWorked ||= hasMoved) {
+    for (let hasMoved = true; hasMoved && this.#clock.ticksMs() < endMs; hasWorked ||= hasMoved) {
       hasMoved = restoring.map((each) => isRestoring(each) && each.restore()).includes(true);
     }
     // All that these hold is committed. A task that has just started may have rewritten rows.
@@ -265,26 +269,26 @@ export class Session {
 
   #process(): boolean {
     const tasks = this.#running().flatMap(({ task, awaitsFirstCommit }) => (awaitsFirstCommit ? [] : task));
-    const endMs = performance.now() + SLICE_MS;
+    const endMs = this.#clock.ticksMs() + SLICE_MS;
     let hasWorked = tasks.map((task) => task.poll()).includes(true);
     for (let idleTurns = 0; idleTurns < tasks.length && !this.writer.isFull && !this.#isAtLimit;) {
       const task = tasks[this.#turn++ % tasks.length] as (typeof tasks)[number];
       const countMax = Math.min(RECORDS_PER_TURN, this.#options.limit.records - this.#uncommittedRecords);
       let count = 0;
       // A slow function must not keep the heartbeats waiting for a whole turn.
-      while (count < countMax && task.processNext()) if (++count % 8 === 1 && performance.now() >= endMs) break;
+      while (count < countMax && task.processNext()) if (++count % 8 === 1 && this.#clock.ticksMs() >= endMs) break;
       this.processedRecords += count;
       this.#uncommittedRecords += count;
       hasWorked ||= count > 0;
       idleTurns = count === 0 ? idleTurns + 1 : 0;
-      if (count > 0 && performance.now() >= endMs) break;
+      if (count > 0 && this.#clock.ticksMs() >= endMs) break;
     }
     return hasWorked;
   }
 
   #cleanUp(running: readonly ActiveTask[]): void {
     const { client, directory, settings, warn } = this.#options;
-    this.#purgeAtMs = performance.now() + settings.purgeIntervalMs;
+    this.#purgeAtMs = this.#clock.ticksMs() + settings.purgeIntervalMs;
     this.writer.refreshRules();
     directory.deleteUnused(new Set([...this.tasks.keys(), ...this.standbys.keys()]), settings.cleanupDelayMs);
     const failed = (failure: unknown): void => {

@@ -1,11 +1,12 @@
 import { expect, spyOn, test } from "bun:test";
+import { BunClock } from "../../common/runtime/bun-clock.ts";
 import * as realTimers from "../../common/runtime/real-timers.ts";
 import { Signal } from "./signal.ts";
 
 test("a notification ends the wait that is running or else the next one, and no later one", async () => {
   using timers = spyOn(realTimers, "setTimeout");
   using cleared = spyOn(realTimers, "clearTimeout");
-  const signal = new Signal();
+  const signal = new Signal(new BunClock());
   signal.notify();
   await signal.wait(Infinity);
   await signal.wait(0);

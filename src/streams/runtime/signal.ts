@@ -1,9 +1,14 @@
 /** Lets one loop sleep until something happens. A notification before the wait ends that wait at once. */
-import { clearTimeout, setImmediate, setTimeout } from "../../common/runtime/real-timers.ts";
+import type { Cancel, Clock } from "../../../base/ports.ts";
 
 export class Signal {
+  readonly #clock: Clock;
   #isNotified = false;
   #wake: (() => void) | null = null;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
 
   notify(): void {
     this.#isNotified = true;
@@ -13,15 +18,15 @@ export class Signal {
   /** Always lets the event loop do its I/O. */
   async wait(timeoutMs: number): Promise<void> {
     if (!this.#isNotified && timeoutMs > 0) {
-      let timer: ReturnType<typeof setTimeout> | undefined;
+      let cancel: Cancel | undefined;
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
-        timer = setTimeout(resolve, Math.min(timeoutMs, 2 ** 31 - 1));
+        cancel = this.#clock.after(timeoutMs, resolve);
       });
-      clearTimeout(timer);
+      cancel?.();
       this.#wake = null;
     }
-    await new Promise((resolve) => setImmediate(resolve));
+    await new Promise<void>((resolve) => this.#clock.turnEnd(resolve));
     this.#isNotified = false;
   }
 }

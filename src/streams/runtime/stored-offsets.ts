@@ -1,16 +1,17 @@
 /** How much of each task's state an instance has, so that the group gives it the tasks that it need not restore. */
+
+import type { StoreFiles } from "../ports.ts";
 import { ByteStore } from "../state/byte-store.ts";
-import type { StateDirectory } from "../state/state-directory.ts";
 import type { Plan } from "../topology/plan.ts";
 import { splitTaskId } from "./group-member.ts";
 import type { Session } from "./session.ts";
 
 export class StoredOffsets {
-  readonly #directory: StateDirectory;
+  readonly #directory: StoreFiles;
   readonly #byTask = new Map<string, number>();
 
   /** Before any task is open. A file that cannot be read counts as empty: its task reports it, if it gets one. */
-  static async read({ subtopologies }: Plan, directory: StateDirectory): Promise<StoredOffsets> {
+  static async read({ subtopologies }: Plan, directory: StoreFiles): Promise<StoredOffsets> {
     const stored = new StoredOffsets(directory);
     for (const task of directory.tasks()) {
       const { subtopologyId, partition } = splitTaskId(task);
@@ -30,7 +31,7 @@ export class StoredOffsets {
     return stored;
   }
 
-  private constructor(directory: StateDirectory) {
+  private constructor(directory: StoreFiles) {
     this.#directory = directory;
   }
 

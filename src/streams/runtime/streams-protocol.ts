@@ -15,7 +15,6 @@ import {
 import { alterConfigs } from "../../client/admin/configs.ts";
 import { JOIN_EPOCH, leaveEpoch } from "../../client/consumer/heartbeat-membership.ts";
 import { isError } from "../../client/consumer/membership.ts";
-import { performance } from "../../common/runtime/real-timers.ts";
 import {
   type Assignment,
   type GroupMember,
@@ -198,7 +197,11 @@ export class StreamsProtocol implements GroupProtocol {
     this.#awaited = awaitedTasks(own);
     if (this.#held !== null) {
       const { tasks, sinceMs } = this.#held;
-      const held = { tasks, large: tasks.filter((id) => member.isLarge(id)), heldMs: performance.now() - sinceMs };
+      const held = {
+        tasks,
+        large: tasks.filter((id) => member.isLarge(id)),
+        heldMs: member.options.ports.clock.ticksMs() - sinceMs,
+      };
       const limits = { acceptableLag, rebalanceTimeoutMs, heartbeatIntervalMs };
       if (!delaysRevocation(members, own, held, limits)) this.#held = null;
     }
@@ -210,7 +213,7 @@ export class StreamsProtocol implements GroupProtocol {
     const member = this.#member;
     const tasks = (member.target?.active ?? []).filter((id) => !this.#assigned.active.includes(id));
     const holds = this.#reportsOffsets && tasks.some((id) => member.isLarge(id));
-    this.#held = holds ? { tasks, sinceMs: this.#held?.sinceMs ?? performance.now() } : null;
+    this.#held = holds ? { tasks, sinceMs: this.#held?.sinceMs ?? member.options.ports.clock.ticksMs() } : null;
   }
 
   #assign(): void {

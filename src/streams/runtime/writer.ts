@@ -14,6 +14,7 @@ import { contentBytes, Producer } from "../../client/producer/producer.ts";
 import type { DeliveryCallback } from "../../client/producer/producer-batch.ts";
 import { producerSettings } from "../../client/producer/settings.ts";
 import { StreamsError } from "../errors.ts";
+import type { StreamsPorts } from "../ports.ts";
 import type { Settings } from "../settings.ts";
 import { copyHeader } from "../state/state-store.ts";
 import { changelogLost } from "./changelog-watch.ts";
@@ -72,13 +73,18 @@ export class Writer {
   /** With exactly_once_v2 this fences an earlier producer of the same instance, and aborts its transaction. */
   static async open(
     settings: Settings,
+    ports: StreamsPorts,
     processId: string,
     holdsOutput: boolean,
     warn: (message: string) => void,
     signal: AbortSignal,
   ): Promise<Writer> {
     const id = ["transactional.id", `${settings.applicationId}-${processId}-1`] as const;
-    const client = await connect(settings.isExactlyOnce ? settings.producer.with([id]) : settings.producer, warn);
+    const client = await connect(
+      settings.isExactlyOnce ? settings.producer.with([id]) : settings.producer,
+      warn,
+      ports,
+    );
     const close = (): void => client.close();
     signal.addEventListener("abort", close);
     try {
@@ -136,7 +142,7 @@ export class Writer {
 
   /** Why the topic would reject a record of this time; null if it would not. */
   timeProblemOf(topic: string, timestamp: number): string | null {
-    return this.#rules?.get(topic)?.timeProblemOf(timestamp, Date.now()) ?? null;
+    return this.#rules?.get(topic)?.timeProblemOf(timestamp, this.#client.ports.clock.nowMs()) ?? null;
   }
 
   /** @throws if the row is too large for the changelog */
@@ -260,7 +266,9 @@ export class Writer {
     const bytes = contentBytes(record);
     const error = this.#producer.sizeError(bytes);
     if (error !== null) throw new Error(`Cannot write to ${topic}: ${error.message}`, { cause: error });
-    const problem = this.#rules?.get(topic)?.problemOf(record.key !== null, bytes, record.timestamp, Date.now());
+    const problem = this.#rules
+      ?.get(topic)
+      ?.problemOf(record.key !== null, bytes, record.timestamp, this.#client.ports.clock.nowMs());
     if (problem) throw new Error(`Cannot write to ${topic}: ${problem}`);
     this.hasSent = true;
     this.#needsFlush = true;

@@ -17,6 +17,7 @@ import {
 import { join } from "node:path";
 import { messageOf } from "../../../base/message-of.ts";
 import { StreamsError } from "../errors.ts";
+import { GLOBAL_TASK, type StoreFiles } from "../ports.ts";
 import type { Database } from "./database.ts";
 import { DiskDatabase, LMDB_SUFFIX, ROCKSDB_SUFFIX, type StoreEngines } from "./disk-database.ts";
 import { type Lmdb, openFile } from "./lmdb-database.ts";
@@ -24,8 +25,6 @@ import { loadRocksDb } from "./rocksdb-addon.ts";
 
 const INSTANCES_MAX = 1_000;
 const TASK_NAME = /^\d+_\d+$/;
-/** In place of a task id, for the files of global tables. */
-export const GLOBAL_TASK = "global";
 const UUID = /^[\da-f-]{36}$/;
 
 /** LMDB's locks do not tell the instances of one thread apart. */
@@ -33,9 +32,8 @@ const lockedHere = new Set<string>();
 
 type StoreOptions = Partial<Pick<StoreEngines, "lmdbBytesMax" | "warn">>;
 
-export class StateDirectory {
+export class StateDirectory implements StoreFiles {
   readonly path: string;
-  /** Survives a restart, so that the new process aborts the open transaction of the old one at once. */
   readonly processId: string;
   readonly #engines: StoreEngines;
   readonly #unlock: () => Promise<void>;
@@ -106,17 +104,14 @@ export class StateDirectory {
     return new DiskDatabase(this.#engines, join(folder, store));
   }
 
-  /** Without a store: whether the task has its folder. */
   hasFile(task: string, store?: string): boolean {
     return (store === undefined ? [""] : fileNames(store)).some((name) => existsSync(join(this.path, task, name)));
   }
 
-  /** The ids of the tasks that have files. */
   tasks(): string[] {
     return readdirSync(this.path).filter((name) => TASK_NAME.test(name));
   }
 
-  /** Deletes the stores of other tasks than these that have not been written for so long. */
   deleteUnused(inUse: ReadonlySet<string>, ageMs: number): void {
     for (const task of this.tasks().filter((name) => !inUse.has(name))) {
       const folder = join(this.path, task);

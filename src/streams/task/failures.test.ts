@@ -1,5 +1,6 @@
 import { expect, spyOn, test } from "bun:test";
 import { AssertionError } from "../../../base/assert.ts";
+import { BunClock } from "../../common/runtime/bun-clock.ts";
 import { StreamsError } from "../errors.ts";
 import { Failures } from "./failures.ts";
 
@@ -10,7 +11,12 @@ test.each([
   for (const cause of ["No good", "No good."]) {
     const lines = [];
     const settings = { deadLetterTopic, continuesAfter: { process: true } };
-    new Failures(settings, { warn: (line) => lines.push(line) }, () => {}).failed("process", "node", null, cause);
+    new Failures(settings, new BunClock(), { warn: (line) => lines.push(line) }, () => {}).failed(
+      "process",
+      "node",
+      null,
+      cause,
+    );
     expect(lines).toEqual([expect.stringContaining(`: No good. ${outcome}`)]);
   }
 });
@@ -21,6 +27,7 @@ function failuresOf(send = () => {}, continuesAfter = { process: true, decode: t
   const lines = [];
   const failures = new Failures(
     { deadLetterTopic: "dead", continuesAfter },
+    new BunClock(),
     { warn: (line) => lines.push(line) },
     send,
   );

@@ -2,8 +2,8 @@
 
 import { AssertionError } from "../../../base/assert.ts";
 import { messageOf } from "../../../base/message-of.ts";
+import type { Clock } from "../../../base/ports.ts";
 import type { NewRecord } from "../../../protocol/records/builder.ts";
-import { performance } from "../../common/runtime/real-timers.ts";
 import { describePosition, RecordError, type RecordPosition, StreamsError } from "../errors.ts";
 import type { Origin } from "../topology/specs.ts";
 
@@ -28,6 +28,7 @@ export interface Logger {
 /** Of a dead letter's message and stack trace, so that they do not make the record too large. */
 const HEADER_CHARACTERS_MAX = 4_000;
 const WARNING_INTERVAL_MS = 10_000;
+const SERDE_RETRY_MS = 1_000;
 
 type SendDeadLetter = (topic: string, record: NewRecord, onRejected: (cause: Error) => void) => void;
 
@@ -37,11 +38,13 @@ export class Failures {
   /** False in `TopologyTestDriver`, where a test should fail instead. */
   waitsOutOutages = true;
   readonly settings: FailureSettings;
+  readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #send: SendDeadLetter;
   readonly #nextWarningMs = new Map<string, number>();
 
-  constructor(settings: FailureSettings, logger: Logger, send: SendDeadLetter) {
+  constructor(settings: FailureSettings, clock: Clock, logger: Logger, send: SendDeadLetter) {
+    this.#clock = clock;
     this.settings = settings;
     this.#logger = logger;
     this.#send = send;
@@ -60,7 +63,7 @@ export class Failures {
       this.#logger.warn(`${sentence} The record is skipped.`);
       return;
     }
-    this.#sendFirstAccepted(deadLetterTopic, deadLetterForms(origin, cause), (failure) => {
+    this.#sendFirstAccepted(deadLetterTopic, deadLetterForms(origin, cause, this.#clock.nowMs()), (failure) => {
       throw new RecordError(
         step,
         node,
@@ -96,8 +99,10 @@ export class Failures {
     if (this.#isDue(`misplaced ${topicOrStore}`)) this.#logger.warn(problem);
   }
 
-  waiting(node: string, cause: unknown): void {
+  /** Resolves when it is time to try the serde's service again. */
+  waitForSerde(node: string, cause: unknown): Promise<void> {
     if (this.#isDue(`waiting ${node}`)) this.#logger.warn(`${node} waits for its serde: ${messageOf(cause)}`);
+    return new Promise((resolve) => this.#clock.after(SERDE_RETRY_MS, resolve));
   }
 
   /** A record can be rejected at once, or later by the broker. */
@@ -114,7 +119,7 @@ export class Failures {
   }
 
   #isDue(kind: string): boolean {
-    const nowMs = performance.now();
+    const nowMs = this.#clock.ticksMs();
     if (nowMs < (this.#nextWarningMs.get(kind) ?? 0)) return false;
     this.#nextWarningMs.set(kind, nowMs + WARNING_INTERVAL_MS);
     return true;
@@ -122,14 +127,14 @@ export class Failures {
 }
 
 /** The input's own time or size can be the reason for its failure. Each form leaves out more of it. */
-function deadLetterForms(origin: Origin | null, cause: unknown): (() => NewRecord)[] {
+function deadLetterForms(origin: Origin | null, cause: unknown, nowMs: number): (() => NewRecord)[] {
   const without = (omitted: string, rest: Partial<Origin>): NewRecord => {
-    const letter = deadLetter(origin && { ...origin, timestamp: -1, ...rest }, cause);
+    const letter = deadLetter(origin && { ...origin, timestamp: -1, ...rest }, cause, nowMs);
     const mark = { key: "__streams.errors.omitted", value: Buffer.from(omitted) };
     return { ...letter, headers: [...(letter.headers ?? []), mark] };
   };
   return [
-    () => deadLetter(origin, cause),
+    () => deadLetter(origin, cause, nowMs),
     () => without("timestamp", {}),
     () => without("timestamp,value", { value: null }),
     () => without("timestamp,value,key,headers", { value: null, key: null, headers: [] }),
@@ -137,7 +142,7 @@ function deadLetterForms(origin: Origin | null, cause: unknown): (() => NewRecor
 }
 
 /** The input record as it was, with the headers of KIP-1034. */
-function deadLetter(origin: Origin | null, cause: unknown): NewRecord {
+function deadLetter(origin: Origin | null, cause: unknown, nowMs: number): NewRecord {
   const error = cause instanceof Error ? cause : null;
   const texts = {
     exception: error?.name ?? typeof cause,
@@ -151,7 +156,7 @@ function deadLetter(origin: Origin | null, cause: unknown): NewRecord {
     key: `__streams.errors.${name}`,
     value: text === undefined ? null : Buffer.from(`${text}`.slice(0, HEADER_CHARACTERS_MAX)),
   }));
-  const timestamp = origin === null || origin.timestamp < 0 ? Date.now() : origin.timestamp;
+  const timestamp = origin === null || origin.timestamp < 0 ? nowMs : origin.timestamp;
   return {
     timestamp,
     key: origin?.key ?? null,

@@ -2,12 +2,9 @@
 
 import { messageOf } from "../../../base/message-of.ts";
 import type { ConsumerRecord } from "../../client/requests/fetched-records.ts";
-import { setTimeout } from "../../common/runtime/real-timers.ts";
 import { RecordError, UnavailableError } from "../errors.ts";
 import { canLoad, loadRecord, type SerdePair } from "../serdes.ts";
 import type { Failures } from "./failures.ts";
-
-const RETRY_MS = 1_000;
 
 export class RecordLoader {
   isLoading = false;
@@ -47,8 +44,7 @@ export class RecordLoader {
       this.#loadedOffset = position.offset;
     } catch (failure) {
       if (failure instanceof UnavailableError && this.#failures.waitsOutOutages) {
-        this.#failures.waiting(this.#name, failure);
-        await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+        await this.#failures.waitForSerde(this.#name, failure);
       } else {
         const reason = `its serde could not load: ${messageOf(failure)}`;
         this.#failure = new RecordError("decode", this.#name, position, reason);

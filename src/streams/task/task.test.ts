@@ -1,5 +1,7 @@
 /** Which record a task takes next, and when it waits. The test driver never waits, so this has a host of its own. */
+
 import { expect, spyOn, test } from "bun:test";
+import { BunClock } from "../../common/runtime/bun-clock.ts";
 import * as realTimers from "../../common/runtime/real-timers.ts";
 import { UnavailableError } from "../errors.ts";
 import { Serdes, StreamsBuilder } from "../index.ts";
@@ -24,7 +26,8 @@ function taskOf({ idleMs = 0, cacheBytesMax = 0, source = {}, config = {}, times
   const state = { nowMs: 0, woken: Promise.withResolvers() };
   const host = {
     ...{ applicationId: "app", asyncTimeoutMs: 1, idleMs, cacheBytesMax, plan, globals: new Map() },
-    failures: new Failures(settings.failures, { warn: (line) => warnings.push(line) }, () => {}),
+    clock: new BunClock(),
+    failures: new Failures(settings.failures, new BunClock(), { warn: (line) => warnings.push(line) }, () => {}),
     partitionCount: () => 1,
     nowMs: () => state.nowMs,
     wake: () => state.woken.resolve(),

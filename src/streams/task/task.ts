@@ -4,6 +4,7 @@
  */
 
 import { messageOf } from "../../../base/message-of.ts";
+import type { Clock } from "../../../base/ports.ts";
 import type { NewRecord } from "../../../protocol/records/builder.ts";
 import { StreamsError } from "../errors.ts";
 import type { Database } from "../state/database.ts";
@@ -35,6 +36,7 @@ export interface TaskHost extends SinkHost {
   /** Why a changelog would reject a row of this time. Missing if any failure stops the application. */
   readonly timeProblemOf?: ((topic: string, timestamp: number) => string | null) | undefined;
   readonly checkRow?: StoreOptions["checkRow"];
+  readonly clock: Clock;
   nowMs(): number;
   wake(): void;
   requestCommit(): void;
@@ -50,6 +52,7 @@ export class Task implements NodeOwner {
   readonly partition: number;
   readonly applicationId: string;
   readonly asyncTimeoutMs: number;
+  readonly clock: Clock;
   readonly failures: Failures;
   readonly stores = new Map<string, StateStore>();
   readonly queues: InputQueue[] = [];
@@ -78,6 +81,7 @@ export class Task implements NodeOwner {
     this.partition = partition;
     this.applicationId = host.applicationId;
     this.asyncTimeoutMs = host.asyncTimeoutMs;
+    this.clock = host.clock;
     this.failures = host.failures;
     this.#subtopology = subtopology;
     this.#host = host;

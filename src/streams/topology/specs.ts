@@ -1,4 +1,5 @@
 /** A topology as data: its nodes and stores, and what a running node can do. */
+import type { Clock } from "../../../base/ports.ts";
 import type { RecordHeader } from "../../../protocol/records/builder.ts";
 import type { RecordPosition } from "../errors.ts";
 import type { Serde } from "../serdes.ts";
@@ -169,6 +170,8 @@ export interface TaskServices {
   readonly marks: Map<string, number>;
   /** How long an asynchronous function may take. */
   readonly asyncTimeoutMs: number;
+  /** For time limits. A test driver replaces only `nowMs`. */
+  readonly clock: Clock;
   nowMs(): number;
   /** Of the task, or a global one. */
   store(name: string): StateStore;

@@ -1,5 +1,7 @@
 /** Runs the tasks of a topology on partitioned topics in memory. A restart restores them from their changelogs. */
+
 import { partitionForKey } from "../../../../protocol/partitioner.ts";
+import { BunClock } from "../../../../src/common/runtime/bun-clock.ts";
 import { loadRecord } from "../../../../src/streams/serdes.ts";
 import { MemoryDatabase } from "../../../../src/streams/state/database.ts";
 import { globalStore } from "../../../../src/streams/state/global-store.ts";
@@ -49,7 +51,7 @@ export class MemoryCluster {
     await openSerdes(plan, "app", []);
     const send = (...sent) => this.append(...sent);
     const logger = { info() {}, warn() {} };
-    const failures = new Failures({ deadLetterTopic: null, continuesAfter: {} }, logger, send);
+    const failures = new Failures({ deadLetterTopic: null, continuesAfter: {} }, new BunClock(), logger, send);
     this.#globals = new Map(plan.globals.map((each) => [each.store.name, globalStore(each, new MemoryDatabase())]));
     for (const store of this.#globals.values()) {
       // One partition after the other, so not in the order in which the records were written.
