@@ -4,30 +4,21 @@
  */
 import { StreamsError } from "./errors.ts";
 import { isSerde } from "./options.ts";
+import { actualSerde, hooksOf, withHooks } from "./serde-hooks.ts";
 import { forKeys, type Serde, type SerdePair, Serdes, stringSerde } from "./serdes.ts";
 
-const METHODS = [
-  "serialize",
-  "deserialize",
-  "open",
-  "load",
-  "partitionKey",
-  "join",
-  "stableKey",
-  "stableSchemaId",
-  "encodings",
-] as const;
+const METHODS = ["serialize", "deserialize", "open", "load", "partitionKey"] as const;
 const JAVA_CLASS =
   /^(?:org\.apache\.kafka\.common\.serialization\.Serdes\$)?(String|Long|Integer|Double|ByteArray)(?:Serde)?$/;
 
 export class DefaultSerdes implements SerdePair {
-  readonly keySerde: Serde<unknown> = { ...stringSerde, actual: stringSerde };
-  readonly valueSerde: Serde<unknown> = { ...stringSerde, actual: stringSerde };
+  readonly keySerde: Serde<unknown> = withHooks<unknown>({ ...stringSerde }, { actual: stringSerde });
+  readonly valueSerde: Serde<unknown> = withHooks<unknown>({ ...stringSerde }, { actual: stringSerde });
   #isBound = false;
 
   /** @throws StreamsError if the topology is in use with other defaults */
   bind({ keySerde, valueSerde }: SerdePair): void {
-    const isSame = this.keySerde.actual === forKeys(keySerde) && this.valueSerde.actual === valueSerde;
+    const isSame = actualSerde(this.keySerde) === forKeys(keySerde) && actualSerde(this.valueSerde) === valueSerde;
     if (this.#isBound && !isSame) {
       throw new StreamsError("This topology has been used with other default serdes; build it again for these.");
     }
@@ -40,7 +31,9 @@ export class DefaultSerdes implements SerdePair {
 
 function standIn(target: Serde<unknown>, actual: Serde<unknown>): void {
   const methods = METHODS.map((name) => [name, actual[name]?.bind(actual)]);
-  Object.assign(target, Object.fromEntries(methods), { actual, inner: actual.inner });
+  // The stand-in of the keys is one already, and that of the values is never asked for one.
+  const { forKeys: _forKeys, ...hooks } = hooksOf(actual);
+  withHooks(Object.assign(target, Object.fromEntries(methods)), { ...hooks, actual });
 }
 
 /** The setting is a serde, or the name of one of Java's built-in classes. @throws StreamsError */

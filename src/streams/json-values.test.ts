@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { Decimal, Serdes, StreamsBuilder, TopologyTestDriver } from "./index.ts";
 import { declareApplication } from "./json-values.ts";
+import { hooksOf } from "./serde-hooks.ts";
 
 const serde = Serdes.Json();
 const STORE = "json-values-totals-changelog";
@@ -12,7 +13,7 @@ declareApplication("json-values");
 test("a topic has plain JSON with all digits", () => {
   expect(textOf(serde, order, "orders")).toBe(ORDER_TEXT);
   expect(textOf(serde, order, "other-orders-changelog")).toBe(ORDER_TEXT);
-  expect(textOf(serde.forKeys(), order, "orders")).toBe(ORDER_TEXT);
+  expect(textOf(hooksOf(serde).forKeys(), order, "orders")).toBe(ORDER_TEXT);
   expect(serde.deserialize(Buffer.from(ORDER_TEXT), "orders")).toMatchObject({
     id: order.id,
     count: 3,
@@ -21,9 +22,13 @@ test("a topic has plain JSON with all digits", () => {
 });
 
 test("a store's key has the digits of a bigint, and nothing that would come back as a string", () => {
-  expect(textOf(serde.forKeys(), { id: order.id }, STORE)).toBe('{"id":9223372036854775807}');
+  expect(textOf(hooksOf(serde).forKeys(), { id: order.id }, STORE)).toBe('{"id":9223372036854775807}');
   for (const name of ["total", "at", "raw"])
-    expect(() => serde.forKeys().serialize({ [name]: order[name] }, STORE)).toThrow(`(field ${name}). Convert it`);
+    expect(() =>
+      hooksOf(serde)
+        .forKeys()
+        .serialize({ [name]: order[name] }, STORE),
+    ).toThrow(`(field ${name}). Convert it`);
 });
 
 test.each([[order], [[{ nested: order }]], [7n], [new Date(0)], [2 ** 60], ["$odradek:date"]])(

@@ -19,6 +19,7 @@ import { KeyEncoding, valueKeyEncoder, withLaterFields } from "./registry/key-en
 import type { ReaderSchema } from "./registry/reader-schema.ts";
 import type { SchemaVersion } from "./registry/schema-version.ts";
 import { Subjects } from "./registry/subjects.ts";
+import { withHooks } from "./serde-hooks.ts";
 import type { Serde, SerdeUse } from "./serdes.ts";
 
 /** The options of `Serdes.SchemaRegistry`. */
@@ -89,23 +90,32 @@ export class RegistrySerde<T> implements Serde<T> {
   constructor(options: RegistrySerdeOptions) {
     this.#options = options;
     this.#subjects = new Subjects(options, options.message);
+    withHooks<T>(this, {
+      join: (peers) => this.#join(peers),
+      forKeys: () => this.#forKeys(),
+      encodings: (value, topic) => this.#encodings(value, topic),
+    });
   }
 
   /** One serde may be given for both the keys and the values of a topic, and its methods are not told which. */
-  forKeys(): Serde<T> {
-    this.#keySerde ??= {
-      join: (peers) => this.join(peers),
-      open: (use) => this.open(use),
-      load: (bytes, topic) => this.#loadKey(bytes, topic),
-      serialize: (key, topic) => this.#serializeKey(key as JsonValue, topic),
-      deserialize: (bytes, topic) => this.#deserializeKey(bytes, topic) as T,
-      stableSchemaId: (topic) => this.#producersSchema(topic)?.id ?? -1,
-      stableKey: (key, topic) => this.#stableKey(key as JsonValue, topic),
-    };
+  #forKeys(): Serde<T> {
+    this.#keySerde ??= withHooks<T>(
+      {
+        open: (use) => this.open(use),
+        load: (bytes, topic) => this.#loadKey(bytes, topic),
+        serialize: (key, topic) => this.#serializeKey(key as JsonValue, topic),
+        deserialize: (bytes, topic) => this.#deserializeKey(bytes, topic) as T,
+      },
+      {
+        join: (peers) => this.#join(peers),
+        stableSchemaId: (topic) => this.#producersSchema(topic)?.id ?? -1,
+        stableKey: (key, topic) => this.#stableKey(key as JsonValue, topic),
+      },
+    );
     return this.#keySerde;
   }
 
-  join(peers: Set<object>): void {
+  #join(peers: Set<object>): void {
     this.#peers = peers.add(this);
     Subjects.revision++;
   }
@@ -164,7 +174,7 @@ export class RegistrySerde<T> implements Serde<T> {
     }
   }
 
-  *encodings(value: T, topic: string): Generator<Uint8Array> {
+  *#encodings(value: T, topic: string): Generator<Uint8Array> {
     const bytes = this.serialize(value, topic);
     const writer = this.#writerOf(bytes, topic);
     for (const version of this.#relatives().flatMap((each) => [...each.#subjects.schemas.values()])) {

@@ -1,4 +1,6 @@
 import { expect, test } from "bun:test";
+import { StreamsBuilder, TopologyTestDriver } from "./index.ts";
+import { hooksOf, withHooks } from "./serde-hooks.ts";
 import { canLoad, deserialize, loadRecord, openPair, Serdes, serialize } from "./serdes.ts";
 import { WindowedSerdes } from "./windows.ts";
 
@@ -85,8 +87,8 @@ test("a windowed key's serde opens and loads its inner one, and all windows of a
     ...text,
     open: (use) => Bun.sleep(0).then(() => calls.push(use)),
     load: (bytes) => void calls.push([...bytes]),
-    stableKey: (key) => (key === "k" ? Uint8Array.of(9) : null),
   };
+  withHooks(inner, { stableKey: (key) => (key === "k" ? Uint8Array.of(9) : null) });
   const keySerde = WindowedSerdes.timeWindowedSerdeFrom(inner, 10);
   const valueSerde = { ...text, open: async (use) => void calls.push(use) };
   const use = { topic: "t", isWritten: true, isInternal: true, inputTopics: ["in"] };
@@ -96,9 +98,9 @@ test("a windowed key's serde opens and loads its inner one, and all windows of a
   void keySerde.load(bytes, "t");
   expect(calls).toEqual([{ ...use, isKey: true, inputTopics: ["home", "in"] }, { ...use, isKey: false }, [0x6b]]);
   expect([...keySerde.partitionKey(bytes)]).toEqual([0x6b]);
-  expect(keySerde.stableKey({ key: "k", window }, "t").toHex()).toBe("090000000000000001");
-  expect(keySerde.stableKey({ key: "other", window }, "t")).toBeNull();
-  expect([inTime.open, inTime.load, inTime.stableKey]).toEqual([undefined, undefined, undefined]);
+  expect(hooksOf(keySerde).stableKey({ key: "k", window }, "t").toHex()).toBe("090000000000000001");
+  expect(hooksOf(keySerde).stableKey({ key: "other", window }, "t")).toBeNull();
+  expect([inTime.open, inTime.load, hooksOf(inTime).stableKey]).toEqual([undefined, undefined, undefined]);
 });
 
 test("text of any length comes back as it was, also after longer text", () => {
@@ -120,4 +122,19 @@ test.each(["", "00000000", "0100000001aa"])("the registry's serde does not take 
 test("Long() takes a schema's bigint if a number holds it exactly", () => {
   expect(Serdes.Long().deserialize(Serdes.Long().serialize(-7n))).toBe(-7);
   expect(() => Serdes.Long().serialize(2n ** 53n)).toThrow("such as Serdes.BigInt()");
+});
+
+test("a user's serde may have members with the names of the library's hooks", () => {
+  const wrapper = {
+    inner: text,
+    actual: Serdes.Long(),
+    join: (parts) => parts.join("/"),
+    serialize: (key) => text.serialize(wrapper.join(key)),
+    deserialize: (bytes) => text.deserialize(bytes).split("/"),
+  };
+  const builder = new StreamsBuilder();
+  builder.stream("in", { keySerde: wrapper }).groupByKey().count({ store: "counts" });
+  const driver = new TopologyTestDriver(builder.build());
+  driver.createInputTopic("in", { keySerde: wrapper }).pipeInput(["a", "b"], "x");
+  expect([...driver.keyValueStore("counts").all()]).toEqual([[["a", "b"], 1]]);
 });

@@ -2,6 +2,7 @@
 import { int32, int32Bytes, int64, int64Bytes } from "./bytes.ts";
 import { jsonTextOf, parseJsonText } from "./json-values.ts";
 import type { RegistrySerdeOptions } from "./registry-serde.ts";
+import { hooksOf, withHooks } from "./serde-hooks.ts";
 
 /** Converts keys or values. It never sees null: a null key or value stays null. */
 export interface Serde<T> {
@@ -18,23 +19,6 @@ export interface Serde<T> {
   load?(bytes: Uint8Array, topic: string): Promise<void> | undefined;
   /** The bytes that choose the partition of a serialized key. Default: all. */
   partitionKey?(bytes: Uint8Array): Uint8Array;
-  /** @internal Adds itself to the serdes of an application, so that they can use each other's schemas. */
-  join?(peers: Set<object>): void;
-  /** @internal The serde to use for keys. It is the same object at each call. */
-  forKeys?(): Serde<T>;
-  /**
-   * @internal Of a serde that can read one key from different bytes: the bytes that stand for the key in a topic that
-   * the application reads. Null if that topic cannot have the key.
-   */
-  stableKey?(key: T, topic: string): Uint8Array | null;
-  /** @internal With `stableKey`: the id of the schema that it tries first for a source topic; -1 if there is none. */
-  stableSchemaId?(topic: string): number;
-  /** @internal The other bytes that it may have written for this value, at other times. */
-  encodings?(value: T, topic: string): Iterable<Uint8Array>;
-  /** @internal Of a stand-in for a default serde: the serde that it stands for. */
-  readonly actual?: Serde<T>;
-  /** @internal Of a serde of windowed keys: that of the key without its window. */
-  readonly inner?: Serde<unknown>;
 }
 
 /** Tells a serde's `open` what it is used for. */
@@ -211,7 +195,7 @@ function jsonSerde<T>(validate?: (parsed: unknown) => T): Serde<T> {
       },
     });
   const keySerde = create(true);
-  return Object.assign(create(false), { forKeys: () => keySerde });
+  return withHooks(create(false), { forKeys: () => keySerde });
 }
 
 /** The built-in serdes, which convert keys and values to bytes and back. */
@@ -254,7 +238,7 @@ export function deserialize<T>(serde: Serde<T>, bytes: Uint8Array | null, topic:
 
 export type SerdePair = Readonly<Record<"keySerde" | "valueSerde", Serde<unknown>>>;
 
-export const forKeys = <T>(serde: Serde<T>): Serde<T> => serde.forKeys?.() ?? serde;
+export const forKeys = <T>(serde: Serde<T>): Serde<T> => hooksOf(serde).forKeys?.() ?? serde;
 
 export const canLoad = ({ keySerde, valueSerde }: SerdePair): boolean =>
   keySerde.load !== undefined || valueSerde.load !== undefined;

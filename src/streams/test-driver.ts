@@ -10,6 +10,7 @@ import { BunClock } from "../common/runtime/bun-clock.ts";
 import { StreamsError } from "./errors.ts";
 import { declareApplication } from "./json-values.ts";
 import { checked } from "./options.ts";
+import { hooksOf } from "./serde-hooks.ts";
 import { forKeys, loadRecord, openPair, type Serde, type SerdePair, serialize, stringSerde } from "./serdes.ts";
 import { type StreamsConfig, settingsOf } from "./settings.ts";
 import { MemoryDatabase } from "./state/database.ts";
@@ -292,7 +293,7 @@ export class TopologyTestDriver {
       keySerde: forKeys<unknown>(keySerde ?? stringSerde),
       valueSerde: (valueSerde ?? stringSerde) as Serde<unknown>,
     };
-    for (const serde of Object.values(serdes)) serde.join?.(this.#peers);
+    for (const serde of Object.values(serdes)) hooksOf(serde).join?.(this.#peers);
     return serdes;
   }
 

@@ -1,6 +1,7 @@
 /** Window definitions, and the serdes of windowed keys. All times are in milliseconds. */
 import { concat, int64, int64Bytes } from "./bytes.ts";
 import { requireInteger, TopologyError } from "./errors.ts";
+import { hooksOf, withHooks } from "./serde-hooks.ts";
 import { forKeys, type Serde, type SerdeUse } from "./serdes.ts";
 
 /**
@@ -155,7 +156,7 @@ function windowedSerde<K>(
 ): Serde<Windowed<K>> {
   const inner = forKeys(given);
   const stableKey = ({ key, window }: Windowed<K>, topic: string): Uint8Array | null => {
-    const bytes = inner.stableKey?.(key, topic) ?? null;
+    const bytes = hooksOf(inner).stableKey?.(key, topic) ?? null;
     return bytes && concat(bytes, write(window));
   };
   const keyOf = (bytes: Uint8Array): Uint8Array => {
@@ -168,17 +169,21 @@ function windowedSerde<K>(
       key: inner.deserialize(keyOf(bytes), topic),
       window: read(bytes, bytes.length - suffixBytes),
     }),
-    join: (peers) => inner.join?.(peers),
     partitionKey: keyOf,
-    inner,
   };
   // Getters, because a default serde gets its methods only when the settings are known.
   const open = async (use: SerdeUse): Promise<void> => inner.open?.(use);
   const load = (bytes: Uint8Array, topic: string): Promise<void> | undefined => inner.load?.(keyOf(bytes), topic);
-  return Object.defineProperties(serde, {
+  Object.defineProperties(serde, {
     open: { enumerable: true, get: () => inner.open && open },
     load: { enumerable: true, get: () => inner.load && load },
-    stableKey: { enumerable: true, get: () => inner.stableKey && stableKey },
+  });
+  return withHooks(serde, {
+    join: (peers) => hooksOf(inner).join?.(peers),
+    inner,
+    get stableKey() {
+      return hooksOf(inner).stableKey && stableKey;
+    },
   });
 }
 

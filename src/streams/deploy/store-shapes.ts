@@ -3,6 +3,7 @@
  * deployed and how their rows are encoded, on any cluster, and a backup or a mirror carries that along.
  */
 import { createHash } from "node:crypto";
+import { actualSerde } from "../serde-hooks.ts";
 import { builtInFormatOf, type Serde } from "../serdes.ts";
 import type { StoreSpec } from "../topology/specs.ts";
 
@@ -49,7 +50,7 @@ export function wasFilled(marks: ReadonlyMap<string, number>, storeName: string)
 
 /** 0 for bytes and for a user's own serde, which may read anything. */
 function formatOf(serde: Serde<unknown>): number {
-  return Math.max(0, FORMATS.indexOf(builtInFormatOf(serde.actual ?? serde)));
+  return Math.max(0, FORMATS.indexOf(builtInFormatOf(actualSerde(serde))));
 }
 
 export function shapeOf(store: StoreSpec): number {

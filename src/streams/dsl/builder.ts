@@ -1,5 +1,7 @@
 /** The start of the DSL: streams and tables from topics. */
 import { sourceTable } from "../operators/table.ts";
+import { isSerde } from "../options.ts";
+import { actualSerde } from "../serde-hooks.ts";
 import type { Serde } from "../serdes.ts";
 import type { StoreBuilder } from "../state/stores.ts";
 import { requireLegalName } from "../topology/plan.ts";
@@ -28,7 +30,7 @@ export type TableOptions<K, V> = Consumed<K, V> &
 const sourceOptions = ["keySerde", "valueSerde", "timestampExtractor", "offsetReset"] as const;
 
 /** Until the settings are known, a default serde counts as that of strings. */
-const actual = (option: unknown): unknown => (option as Serde<unknown> | undefined)?.actual ?? option;
+const actual = (option: unknown): unknown => (isSerde(option) ? actualSerde(option as Serde<unknown>) : option);
 
 /** Builds a topology from streams and tables. Pass the result of `build()` to `Streams`. */
 export class StreamsBuilder {

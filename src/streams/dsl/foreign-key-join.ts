@@ -10,6 +10,7 @@ import {
 } from "../operators/foreign-key-join.ts";
 import { type Response, responseSerde, subscriptionSerde } from "../operators/subscriptions.ts";
 import { sourceTable } from "../operators/table.ts";
+import { hooksOf } from "../serde-hooks.ts";
 import { bytesSerde } from "../serdes.ts";
 import type { StoreSpec, StreamRecord } from "../topology/specs.ts";
 import { keyValueSpec, type Materialized, serdesOf, type TableFlow, tableFlow, withSerdes } from "./graph.ts";
@@ -42,7 +43,7 @@ export function joinByForeignKey<K, R>(
     content,
     get adopt() {
       // A default serde is known only later.
-      const hasStableKeys = [primary, foreign].some(({ keySerde }) => keySerde.stableKey !== undefined);
+      const hasStableKeys = [primary, foreign].some(({ keySerde }) => hooksOf(keySerde).stableKey !== undefined);
       return hasStableKeys ? adoptSubscription(primary, foreign) : undefined;
     },
   };

@@ -5,6 +5,7 @@
  */
 import { compareBytes, concat, int32, int32Bytes } from "../bytes.ts";
 import { syncResult } from "../errors.ts";
+import { hooksOf } from "../serde-hooks.ts";
 import type { SerdePair } from "../serdes.ts";
 import type { StateStore } from "../state/state-store.ts";
 import type { Change, NodeContext, ProcessorSpec, StoreSpec } from "../topology/specs.ts";
@@ -146,7 +147,7 @@ export const resolveResponses =
     const hadHash = (found: ReturnType<Lookup>, hash: Uint8Array | null): boolean => {
       if (found === null || found.value === null || hash === null) return false;
       if (found.bytes !== undefined && isSame(hash, murmur3(found.bytes))) return true;
-      for (const bytes of join.primary.valueSerde.encodings?.(found.value, topic) ?? []) {
+      for (const bytes of hooksOf(join.primary.valueSerde).encodings?.(found.value, topic) ?? []) {
         if (isSame(hash, murmur3(bytes))) return true;
       }
       return false;

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { Serdes, StreamsBuilder } from "../index.ts";
+import { withHooks } from "../serde-hooks.ts";
 import { sampleKeys } from "./key-samples.ts";
 
 /** `firsts` has each partition's first record as [key, timestamp], or null if it is empty. The last one is fetched late. */
@@ -7,7 +8,7 @@ async function loadedKeys(firsts, define = (stream) => stream.toTable({ store: "
   const loaded = [];
   const load = (bytes) => Bun.sleep(0).then(() => loaded.push(`${Buffer.from(bytes)}`));
   const builder = new StreamsBuilder();
-  define(builder.stream("in", { keySerde: { ...Serdes.String(), stableKey: () => null, load } }));
+  define(builder.stream("in", { keySerde: withHooks({ ...Serdes.String(), load }, { stableKey: () => null }) }));
   const open = new Set();
   let isFetched = false;
   const reader = {

@@ -1,10 +1,14 @@
 import { expect, test } from "bun:test";
+import { withHooks } from "../serde-hooks.ts";
 import { Serdes } from "../serdes.ts";
 import { MemoryDatabase } from "./database.ts";
 import { globalStore, UndecodableRecord } from "./global-store.ts";
 
 /** "k" and "K" are two encodings of one key. */
-const anyCase = { ...Serdes.String(), stableKey: (key) => (key === "?" ? null : Buffer.from(key.toLowerCase())) };
+const anyCase = withHooks(
+  { ...Serdes.String() },
+  { stableKey: (key) => (key === "?" ? null : Buffer.from(key.toLowerCase())) },
+);
 
 function tableOf(database, keySerde = Serdes.String(), valueSerde = Serdes.Json()) {
   const spec = { source: { topics: ["names"] }, store: { kind: "keyValue", name: "names", keySerde, valueSerde } };

@@ -1,5 +1,6 @@
 /** A store that only follows a topic: of a global table, or of a standby task. */
 import { compareBytes, concat, int32, int32Bytes, int64, int64Bytes } from "../bytes.ts";
+import { hooksOf } from "../serde-hooks.ts";
 import { canLoad, deserialize, loadRecord, type Serde } from "../serdes.ts";
 import type { GlobalSpec, StoreSpec } from "../topology/specs.ts";
 import { shortened } from "./byte-store.ts";
@@ -27,8 +28,8 @@ export const followingStore = (spec: StoreSpec, topic: string, database: Databas
 export const globalStore = (spec: GlobalSpec, database: Database): GlobalStore => new GlobalStore(spec, database);
 
 function withStableKeys(serde: Serde<unknown>): Serde<unknown> {
-  if (serde.stableKey === undefined) return serde;
-  return { ...serde, serialize: (key, topic) => serde.stableKey?.(key, topic) ?? NO_SUCH_KEY };
+  if (hooksOf(serde).stableKey === undefined) return serde;
+  return { ...serde, serialize: (key, topic) => hooksOf(serde).stableKey?.(key, topic) ?? NO_SUCH_KEY };
 }
 
 /**
@@ -45,7 +46,7 @@ export class GlobalStore extends StateStore {
   constructor({ source, store }: GlobalSpec, database: Database) {
     super(optionsOf({ ...store, keySerde: withStableKeys(store.keySerde) }, source.topics[0] as string, database));
     this.#database = database;
-    this.#hasStableKeys = store.keySerde.stableKey !== undefined;
+    this.#hasStableKeys = hooksOf(store.keySerde).stableKey !== undefined;
   }
 
   /** The serdes must have loaded the record. @throws UndecodableRecord */
@@ -79,7 +80,7 @@ export class GlobalStore extends StateStore {
     try {
       const decoded = this.keyOf(key);
       deserialize(this.spec.valueSerde, value, this.topic);
-      return (this.#hasStableKeys ? this.spec.keySerde.stableKey?.(decoded, this.topic) : null) ?? key;
+      return (this.#hasStableKeys ? hooksOf(this.spec.keySerde).stableKey?.(decoded, this.topic) : null) ?? key;
     } catch (cause) {
       throw new UndecodableRecord("", { cause });
     }

@@ -5,6 +5,7 @@
 import { assert } from "../../../base/assert.ts";
 import { compareBytes, latin1, putInt32 } from "../bytes.ts";
 import { RecordError, StreamsError } from "../errors.ts";
+import { actualSerde } from "../serde-hooks.ts";
 import { deserialize, longSerde, type Serde, serialize, stringSerde } from "../serdes.ts";
 import type { Origin, RecordHeader, StoreSpec } from "../topology/specs.ts";
 import { WindowedSerdes, windowStoreKeySerde } from "../windows.ts";
@@ -297,7 +298,7 @@ export function copyHeader({ key, value }: RecordHeader): RecordHeader {
 
 function keySerdeOf(spec: StoreSpec): Serde<unknown> {
   const { kind, keySerde, windowSizeMs = 0 } = spec;
-  if (!isWindowed(spec)) return keySerde.actual ?? keySerde;
+  if (!isWindowed(spec)) return actualSerde(keySerde);
   if (kind === "session") return WindowedSerdes.sessionWindowedSerdeFrom(keySerde);
   return windowStoreKeySerde(keySerde, windowSizeMs);
 }

@@ -6,6 +6,7 @@
 import { assert } from "../../../base/assert.ts";
 import { partitionForKey } from "../../../protocol/partitioner.ts";
 import { compareBytes, concat } from "../bytes.ts";
+import { hooksOf, withoutWindow } from "../serde-hooks.ts";
 import type { Serde } from "../serdes.ts";
 import { isWindowed, type Row } from "../state/byte-store.ts";
 import type { StateStore } from "../state/state-store.ts";
@@ -85,7 +86,7 @@ export class Adoption {
     const { keySerde } = home.source;
     const [name, id] = [
       `odradek.key.schema.${spec.name}`,
-      (keySerde.inner ?? keySerde).stableSchemaId?.(home.topic) ?? -1,
+      hooksOf(withoutWindow(keySerde)).stableSchemaId?.(home.topic) ?? -1,
     ];
     const isNew = (marks.get(name) ?? -1) !== id;
     marks.set(name, id);
@@ -96,7 +97,7 @@ export class Adoption {
     for (const store of this.#task.stores.values()) {
       const { spec, bytes } = store;
       const checksKeys = this.#hasNewHome(store) || isForeign;
-      const mayHaveOldKeys = checksKeys && (spec.adopt !== undefined || spec.keySerde.stableKey !== undefined);
+      const mayHaveOldKeys = checksKeys && (spec.adopt !== undefined || hooksOf(spec.keySerde).stableKey !== undefined);
       // Java keeps the mark of a task that it takes back, so the mark does not rule out its rows.
       if (!mayHaveOldKeys && spec.differsFromJava !== true) continue;
       const context = this.#contextOf(store, checksKeys);
@@ -113,7 +114,7 @@ export class Adoption {
     const host = this.#host;
     const home = homeOfStore(host.plan, task.applicationId, store.spec);
     const stableKey = (serde: Serde<unknown>, topic: string, bytes: Uint8Array): Uint8Array => {
-      if (!checksKeys || serde.stableKey === undefined) return bytes;
+      if (!checksKeys || hooksOf(serde).stableKey === undefined) return bytes;
       const key = serde.deserialize(bytes, topic);
       const homeBytes = home?.isFollowed === true && topic === store.topic ? partitionBytes(home, serde, key) : null;
       if (homeBytes !== null && partitionForKey(homeBytes, host.partitionCount(store.topic)) !== task.partition) {

@@ -11,6 +11,7 @@ import type { TopicPartition } from "../../client/admin/topics.ts";
 import type { ConsumerRecord } from "../../client/requests/fetched-records.ts";
 import { compareBytes } from "../bytes.ts";
 import { describePosition } from "../errors.ts";
+import { actualSerde, hooksOf } from "../serde-hooks.ts";
 import { builtInFormatOf } from "../serdes.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { feedsStore, homeOfSource, joinedByKey, partitionBytes } from "../topology/key-homes.ts";
@@ -49,14 +50,15 @@ const STORED_KEYS_MAX = 256;
 export function checkStoredKeys(source: SourceSpec, place: TopicPartition, store: StateStore, host: Host): void {
   const { keySerde } = source;
   if (store.spec.sourceTopic !== place.topic || host.partitionCount(place.topic) === 1) return;
-  const isJson = builtInFormatOf(keySerde.actual ?? keySerde) === "Json";
+  const isJson = builtInFormatOf(actualSerde(keySerde)) === "Json";
   const check = isJson ? null : partitionerCheck(source, place.topic, host);
   if (check === null) return;
   let count = 0;
   for (const row of store.bytes.range(null, null)) {
     const key = store.keyOf(row.key);
     if (++count > STORED_KEYS_MAX || (typeof key === "object" && !(key instanceof Uint8Array))) return;
-    const bytes = keySerde.stableKey === undefined ? row.key : keySerde.stableKey(key, place.topic);
+    const { stableKey } = hooksOf(keySerde);
+    const bytes = stableKey === undefined ? row.key : stableKey(key, place.topic);
     if (bytes !== null) check(key, { ...place, offset: -1, key: bytes });
   }
 }
@@ -105,7 +107,7 @@ function partitionerCheck(source: SourceSpec, topic: string, host: Host): KeyChe
 
 function schemaCheck(source: SourceSpec, topic: string, host: Host): KeyCheck | null {
   const { keySerde } = source;
-  if (keySerde.stableKey === undefined) return null;
+  if (hooksOf(keySerde).stableKey === undefined) return null;
   const home = homeOfSource(host.plan, host.applicationId, source);
   if (home === null || !feedsStore(host.plan, source)) return null;
   return (key, record) => {

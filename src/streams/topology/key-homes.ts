@@ -3,6 +3,8 @@
  * they start with a schema id. So the topics that are joined by key all use the bytes of one of them, their home: the
  * source topic, whose producers have chosen already, or else the first repartition topic.
  */
+
+import { hooksOf, withoutWindow } from "../serde-hooks.ts";
 import type { Serde } from "../serdes.ts";
 import type { Windowed } from "../windows.ts";
 import { type Plan, storesOf } from "./plan.ts";
@@ -52,7 +54,7 @@ export function joinedByKey(plan: Plan, source: SourceSpec): SourceSpec[] {
 export function homeOfSource(plan: Plan, applicationId: string, source: SourceSpec): KeyHome | null {
   const group = joinedByKey(plan, source);
   const home = group.find(({ isInternal }) => !isInternal) ?? group[0];
-  if (home?.keySerde.stableKey === undefined) return null;
+  if (home === undefined || hooksOf(home.keySerde).stableKey === undefined) return null;
   const [topic] = sourceTopics(applicationId, home);
   return topic === undefined ? null : { source: home, topic, isFollowed: group.some(({ isInternal }) => isInternal) };
 }
@@ -71,8 +73,8 @@ export function homeOfStore(plan: Plan, applicationId: string, store: StoreSpec)
 
 /** `keySerde` is the one that `key` belongs to. Null if the home cannot have the key. */
 export function partitionBytes({ source, topic }: KeyHome, keySerde: Serde<unknown>, key: unknown): Uint8Array | null {
-  const withoutWindow = keySerde.inner === undefined ? key : (key as Windowed<unknown>).key;
-  return (source.keySerde.inner ?? source.keySerde).stableKey?.(withoutWindow, topic) ?? null;
+  const inner = hooksOf(keySerde).inner === undefined ? key : (key as Windowed<unknown>).key;
+  return hooksOf(withoutWindow(source.keySerde)).stableKey?.(inner, topic) ?? null;
 }
 
 /** Whether the source's records reach a store of their own task. */

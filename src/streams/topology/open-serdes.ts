@@ -1,4 +1,6 @@
 /** Lets the serdes that need it, such as those of the schema registry, prepare for their topics. */
+
+import { hooksOf } from "../serde-hooks.ts";
 import { openPair, type SerdePair } from "../serdes.ts";
 import { firstUserOf, homeOfSink, inputTopicsOf } from "./key-homes.ts";
 import type { Plan } from "./plan.ts";
@@ -12,7 +14,7 @@ export async function openSerdes(
 ): Promise<void> {
   const { subtopologies, globals } = plan;
   const joined = (serdes: SerdePair): SerdePair => {
-    for (const serde of [serdes.keySerde, serdes.valueSerde]) serde.join?.(peers);
+    for (const serde of [serdes.keySerde, serdes.valueSerde]) hooksOf(serde).join?.(peers);
     return serdes;
   };
   const sources = [...subtopologies.flatMap((each) => each.sources), ...globals.map(({ source }) => source)];
