@@ -114,7 +114,9 @@ export function expireOffsets(
       dueMs = Math.max(dueMs, endMs);
     }
   }
-  const removed = due.length > 0 && overdue.keeps(groupId, dueMs, unsubscribed) ? expired : expired.concat(due);
+  const isStoppedApplication = !hasMembers && state.streamsGroups.has(groupId);
+  const stays = due.length > 0 && overdue.keeps(groupId, dueMs, unsubscribed, isStoppedApplication);
+  const removed = stays ? expired : expired.concat(due);
   for (const { topic, partition } of removed) context.draft.write(offsetTombstone(groupId, topic, partition));
   context.activity.offsetExpirations += removed.length;
   if (abandoned.size > 0) abandonedTopics.set(groupId, abandoned);

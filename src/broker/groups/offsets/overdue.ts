@@ -2,6 +2,7 @@
  * Offsets that are past their retention stay while their group has unread records. Otherwise a consumer that returns
  * after eight days would skip records that its topic still has. A group's offsets stay together, because an application
  * that finds only some of them would skip or repeat records in its other partitions.
+ * Those of a streams group stay even if all is read: its state has the input, which must not be read again.
  *
  * Only the leaders know where their logs end. So an expiry check first collects the overdue groups, then looks up their
  * partitions, and then decides for each group, the most recently used first.
@@ -43,13 +44,14 @@ export class OverdueGroups {
   }
 
   /** Whether the offsets stay. `dueMs` is when the retention of the most recent one ended. */
-  keeps(groupId: string, dueMs: number, offsets: readonly GroupOffset[]): boolean {
+  keeps(groupId: string, dueMs: number, offsets: readonly GroupOffset[], isStoppedApplication: boolean): boolean {
     if (this.phase === "collecting") {
       this.groups.push({ groupId, dueMs });
       for (const each of offsets) this.partitions.set(partitionName(each), each);
       return true;
     }
-    if (!offsets.some((each) => each.offset < (this.ends.get(partitionName(each)) ?? Infinity))) return false;
+    const isUnread = (each: GroupOffset): boolean => each.offset < (this.ends.get(partitionName(each)) ?? Infinity);
+    if (!isStoppedApplication && !offsets.some(isUnread)) return false;
     const fits = this.keptGroups < OVERDUE_GROUPS_MAX && this.keptOffsets < OVERDUE_OFFSETS_MAX;
     this.keptGroups++;
     this.keptOffsets += offsets.length;
