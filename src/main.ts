@@ -121,6 +121,7 @@ async function toolWith(word: string, args: readonly string[]): Promise<number> 
     import("./cli/frame/process-io.ts"),
   ]);
   const io = processIo(terminal.version, workingDirectory);
+  io.loadClientLibrary = () => import("./lib/client.ts");
   if (io.env.ODRADEK_IMAGE_SCRIPT) {
     io.serveInImage = async (serve) => (await import("./cli/container/script-server.ts")).serveInImage(io, serve);
   }

@@ -13,7 +13,8 @@ export const TIERS: readonly (readonly string[])[] = [
   ["src/streams", "src/connect"],
   ["src/cli"],
   ["src/test-broker"],
-  ["src/lib", "src/sim", "src/main.ts"],
+  ["src/lib", "src/sim"],
+  ["src/main.ts"],
 ];
 
 /** The folders of `src/broker/`, by the same rule. */

@@ -24,6 +24,8 @@ export interface ToolIo {
   onInterrupt(handler: (signal: "SIGINT" | "SIGTERM" | "SIGHUP") => void): void;
   /** Only under a script of the container image: runs a server as the image's user, with its health check. */
   serveInImage?(serve: (onReady: () => void) => Promise<void>): Promise<void>;
+  /** The exports of `odradek/client`, for a user's file that a command runs. */
+  loadClientLibrary?(): Promise<object>;
 }
 
 /** The reader of standard output has gone (`| head`). A command that throws it ends quietly with exit code 0. */

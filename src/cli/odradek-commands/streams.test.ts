@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -31,6 +31,26 @@ test.each([
     const command = [process.execPath, join(import.meta.dir, "../../main.ts"), "streams", "run", file];
     const child = Bun.spawn(command, { env: { ...process.env, ODRADEK_HANGUP: hangup } });
     expect([await child.exited, await child.stdout.text()]).toEqual([0, output]);
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+});
+
+test("`streams run` gives a file one Decimal for both libraries, also beside an installed package", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "streams-run-"));
+  try {
+    const installed = join(directory, "node_modules", "odradek");
+    mkdirSync(installed, { recursive: true });
+    writeFileSync(join(installed, "client.js"), "export class Decimal {}");
+    const file = join(directory, "app.mjs");
+    writeFileSync(
+      file,
+      `import { Decimal, Kafka } from "odradek/client";
+      import * as streams from "odradek/streams";
+      console.log(Decimal === streams.Decimal, typeof Kafka);`,
+    );
+    const child = Bun.spawn([process.execPath, join(import.meta.dir, "../../main.ts"), "streams", "run", file]);
+    expect([await child.exited, await child.stdout.text()]).toEqual([0, "true function\n"]);
   } finally {
     rmSync(directory, { recursive: true });
   }

@@ -17,10 +17,15 @@ const REFUSED = 2;
 const stopSignals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /** Resolves when nothing is left to run, or when a signal has closed the applications. */
-async function runFile(path: string, args: readonly string[]): Promise<void> {
+async function runFile(path: string, args: readonly string[], { io }: ToolContext): Promise<void> {
+  // Both from this program: a second copy of the client would have a `Decimal` class of its own, unknown to the stores.
+  const modules = { "odradek/streams": library, "odradek/client": await io.loadClientLibrary?.() };
   Bun.plugin({
-    name: "odradek/streams",
-    setup: (build) => void build.module("odradek/streams", () => ({ exports: { ...library }, loader: "object" })),
+    name: "odradek",
+    setup(build) {
+      for (const [name, exports] of Object.entries(modules))
+        if (exports !== undefined) build.module(name, () => ({ exports: { ...exports }, loader: "object" }));
+    },
   });
   process.argv = [process.execPath, path, ...args];
   const { promise: ended, resolve: end, reject } = Promise.withResolvers<unknown>();
@@ -54,7 +59,7 @@ async function compareFile(path: string, args: readonly string[], context: ToolC
       resolve();
     };
   });
-  await Promise.race([started, runFile(path, args)]);
+  await Promise.race([started, runFile(path, args, context)]);
   if (applications.length === 0) throw new library.StreamsError(`${path} starts no application.`);
   const warn = (message: string): void => context.warn(message);
   const results = [];
@@ -96,7 +101,7 @@ export const command: ToolGroup = {
       operands: "FILE [-- ARGUMENT...]",
       options: {},
       run: (_options, context) =>
-        withFile(context, (path, args) => runFile(path, args).then(() => Number(process.exitCode ?? 0))),
+        withFile(context, (path, args) => runFile(path, args, context).then(() => Number(process.exitCode ?? 0))),
     }),
     compare: tool({
       summary: "Say which of the deployed stores a file keeps, adds and loses. Exits with 2 if it would be refused.",
