@@ -7,7 +7,7 @@ import { registered } from "../../src/common/schemas/codec/testing/codecs.ts";
 import { randomAvro } from "../../src/common/schemas/codec/testing/random-avro.ts";
 import { randomProtobuf } from "../../src/common/schemas/codec/testing/random-protobuf.ts";
 import * as current from "../../src/streams/index.ts";
-import { declareApplication } from "../../src/streams/json-values.ts";
+import { declareInternalTopics } from "../../src/streams/json-values.ts";
 import { checkOut, hasCommit, RELEASE_1_0_RC_2 } from "../../tests/harness/releases.ts";
 import { producerOf } from "../../tests/integration/streams/encodings/schemas.ts";
 import { application, broker, place, reaches, useBroker } from "../../tests/integration/streams/support.ts";
@@ -88,7 +88,7 @@ test.skipIf(!hasRelease)("an application continues from the stores that 1.0.0-rc
 });
 
 test.skipIf(!hasRelease)("an instance of 1.0.0-rc.2 fails at a typed JSON value, and reads a plain one", async () => {
-  declareApplication("mixed");
+  declareInternalTopics(["mixed-cents-repartition"]);
   const old = (await previous("src/streams/index.ts")).Serdes.Json();
   const read = (value) => old.deserialize(current.Serdes.Json().serialize(value, "mixed-cents-repartition"));
   expect(read({ cents: 900 })).toEqual({ cents: 900 });

@@ -21,6 +21,9 @@ export class UnavailableError extends StreamsError {
   override readonly name = "UnavailableError";
 }
 
+/** A key is in another partition than its state or the records that it joins. */
+export class MisplacedKeyError extends StreamsError {}
+
 /** Where an input record is in Kafka. */
 export interface RecordPosition {
   /** The topic that the record was read from. */

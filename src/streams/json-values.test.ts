@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { Decimal, Serdes, StreamsBuilder, TopologyTestDriver } from "./index.ts";
-import { declareApplication } from "./json-values.ts";
+import { declareInternalTopics } from "./json-values.ts";
 import { hooksOf } from "./serde-hooks.ts";
 
 const serde = Serdes.Json();
@@ -8,7 +8,7 @@ const STORE = "json-values-totals-changelog";
 const order = { id: 2n ** 63n - 1n, count: 3n, total: new Decimal("12.50"), at: new Date(1), raw: Buffer.of(255) };
 const ORDER_TEXT = '{"id":9223372036854775807,"count":3,"total":"12.50","at":"1970-01-01T00:00:00.001Z","raw":"/w=="}';
 const textOf = (each, value, topic) => Buffer.from(each.serialize(value, topic)).toString();
-declareApplication("json-values");
+declareInternalTopics([STORE]);
 
 test("a topic has plain JSON with all digits", () => {
   expect(textOf(serde, order, "orders")).toBe(ORDER_TEXT);
@@ -72,4 +72,15 @@ test("an aggregate gets its own types back from its store", () => {
   const prices = driver.createInputTopic("prices");
   for (const price of ["12.50", "7.25"]) prices.pipeInput("a", price);
   expect(driver.createOutputTopic("totals").readValuesToList().at(-1)).toBe('{"total":"19.75","count":2}');
+});
+
+test("an output topic has plain JSON, also with a name like a changelog's", () => {
+  const builder = new StreamsBuilder();
+  builder
+    .stream("in")
+    .mapValues(() => order)
+    .to("shop-x-changelog", { valueSerde: serde });
+  const driver = new TopologyTestDriver(builder.build(), { "application.id": "shop" });
+  driver.createInputTopic("in").pipeInput("k", "v");
+  expect(driver.createOutputTopic("shop-x-changelog").readKeyValuesToMap().get("k")).toBe(ORDER_TEXT);
 });

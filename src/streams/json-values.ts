@@ -10,7 +10,6 @@
 import type { JsonDialect } from "../common/json/cursor.ts";
 import { Decimal } from "../common/numbers/decimal-number.ts";
 import { builtInNameOf, isBytes, isDate, isPropertyBag } from "../common/schemas/codec/typed-values.ts";
-import { isInternalTopicOf } from "./topology/topics.ts";
 
 const TAG = "$odradek:";
 const REVIVERS = new Map<string, (text: string) => unknown>([
@@ -24,13 +23,13 @@ const QUICK_DEPTH_MAX = 64;
 const EXACT_DEPTH_MAX = 1_000;
 
 /** Of the applications in this process. A serde is told only the name of a topic. */
-const applicationIds = new Set<string>();
+const internalTopics = new Set<string>();
 
-export function declareApplication(applicationId: string): void {
-  applicationIds.add(applicationId);
+export function declareInternalTopics(topics: readonly string[]): void {
+  for (const topic of topics) internalTopics.add(topic);
 }
 
-const isInternal = (topic: string): boolean => [...applicationIds].some((id) => isInternalTopicOf(id, topic));
+const isInternal = (topic: string): boolean => internalTopics.has(topic);
 
 /** A key never has its types written: its bytes must equal those of the same key in other topics. @throws TypeError */
 export function jsonTextOf(value: unknown, topic: string, isKey: boolean): string | undefined {

@@ -116,3 +116,14 @@ test.each([
   expect(warnings).toEqual([expect.stringContaining(`${name} has no effect`)]);
   expect([...consumer.texts.values(), ...producer.texts.values()]).not.toContain("4");
 });
+
+test.each([
+  [{ "commit.interval.ms": 10_000 }, 1],
+  [{ "commit.interval.ms": 10_000, "processing.guarantee": "exactly_once_v2" }, 0],
+  [{ "commit.interval.ms": 10_000, "processing.guarantee": "at_least_once" }, 0],
+  [{ "commit.interval.ms": 200 }, 0],
+])("%j gives %d warnings on the delay of results", (config, count) => {
+  const warnings = [];
+  settingsOf({ "application.id": "app", ...config }, warnings);
+  expect(warnings).toEqual(Array(count).fill(expect.stringContaining("delays every result")));
+});

@@ -83,6 +83,7 @@ export interface Settings {
 
 /** What a transaction gets by default, beyond a `commit.interval.ms` that the application has set. */
 const TRANSACTION_TIMEOUT_MS = 10_000;
+const NOTICEABLE_DELAY_MS = 500;
 
 /** @throws StreamsError */
 export function settingsOf(
@@ -143,6 +144,12 @@ function parse(entries: readonly (readonly [string, string])[], warnings: string
   const commitIntervalMs = all.int("commit.interval.ms", isExactlyOnce ? 100 : 30_000);
   if (isExactlyOnce && commitIntervalMs >= producer.int("transaction.timeout.ms", 0, 1)) {
     throw new StreamsError("With exactly_once_v2, commit.interval.ms must be below transaction.timeout.ms.");
+  }
+  if (isExactlyOnce && commitIntervalMs > NOTICEABLE_DELAY_MS && all.string("processing.guarantee") === undefined) {
+    warnings.push(
+      `Processing is exactly_once_v2 by default, so commit.interval.ms=${commitIntervalMs} delays every result by up to that long, ` +
+        "and again for each repartition. Remove it, or set processing.guarantee: at_least_once has no such delay.",
+    );
   }
   const [server = null, ...moreServers] = all.addresses("application.server");
   if (moreServers.length > 0) throw new StreamsError("The setting application.server must be one host:port.");

@@ -2,7 +2,7 @@
 
 import { messageOf } from "../../base/message-of.ts";
 import { InvalidStateStoreError, StreamsError, TopologyError } from "./errors.ts";
-import { declareApplication } from "./json-values.ts";
+import { declareInternalTopics } from "./json-values.ts";
 import { platformPorts, stderrLogger } from "./platform.ts";
 import type { StreamsPorts } from "./ports.ts";
 import { Instance } from "./runtime/instance.ts";
@@ -23,6 +23,7 @@ import { type KeyQueryMetadata, locateKey, metadataOf, type StreamsMetadata } fr
 import type { Logger } from "./task/failures.ts";
 import { hasPatterns, type Plan } from "./topology/plan.ts";
 import type { StoreSpec } from "./topology/specs.ts";
+import { internalTopicsOf } from "./topology/topics.ts";
 import { Topology } from "./topology/topology.ts";
 
 /** The stages in the life of an instance. It processes records while it is RUNNING. */
@@ -92,7 +93,7 @@ export class Streams {
     if (topology.parts.nodes.length === 0) throw new TopologyError("The topology reads no topic.");
     const warnings: string[] = [];
     this.#settings = settingsOf(config ?? {}, warnings);
-    declareApplication(this.#settings.applicationId);
+    declareInternalTopics(internalTopicsOf(this.#plan, this.#settings.applicationId));
     if (!config["bootstrap.servers"]) throw new StreamsError("The setting bootstrap.servers is missing.");
     if (this.#settings.groupProtocol === "streams" && hasPatterns(this.#plan)) {
       throw new StreamsError("A streams group cannot read topic patterns; remove the setting group.protocol.");

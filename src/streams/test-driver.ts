@@ -8,7 +8,7 @@ import type { NewRecord } from "../../protocol/records/builder.ts";
 import type { ConsumerRecord } from "../client/requests/fetched-records.ts";
 import { BunClock } from "../common/runtime/bun-clock.ts";
 import { StreamsError } from "./errors.ts";
-import { declareApplication } from "./json-values.ts";
+import { declareInternalTopics } from "./json-values.ts";
 import { checked } from "./options.ts";
 import { hooksOf } from "./serde-hooks.ts";
 import { forKeys, loadRecord, openPair, type Serde, type SerdePair, serialize, stringSerde } from "./serdes.ts";
@@ -39,7 +39,7 @@ import {
 import { openSerdes } from "./topology/open-serdes.ts";
 import { isGlobal, type Plan, subtopology } from "./topology/plan.ts";
 import type { NodeSpec, SourceSpec } from "./topology/specs.ts";
-import { matches, sinkTopics, sourceTopics } from "./topology/topics.ts";
+import { internalTopicsOf, matches, sinkTopics, sourceTopics } from "./topology/topics.ts";
 import type { Topology } from "./topology/topology.ts";
 
 class MemoryInput implements PartitionInput {
@@ -94,12 +94,12 @@ export class TopologyTestDriver {
 
   constructor(topology: Topology, config: Partial<StreamsConfig> = {}, wallClockMs: number = Date.now()) {
     const settings = settingsOf({ "application.id": "test", ...config });
-    declareApplication(settings.applicationId);
     const send = (topic: string, record: NewRecord): void => this.#write(topic, record);
     const clock = new BunClock();
     this.#nowMs = wallClockMs;
     this.#testMs = wallClockMs;
     this.#plan = topology.plan();
+    declareInternalTopics(internalTopicsOf(this.#plan, settings.applicationId));
     topology.defaults.bind(settings.defaultSerdes);
     this.#failures = new Failures(settings.failures, clock, { info: () => {}, warn: () => {} }, send);
     this.#failures.waitsOutOutages = false;

@@ -23,8 +23,8 @@ const layouts = { keyValue: 0, versioned: 0, expiring: 0, window: 1, duplicates:
 
 export const isStoreMark = (name: string): boolean => name.startsWith(MARK_PREFIX);
 
-export function markOf(storeName: string): string {
-  return MARK_PREFIX + createHash("sha256").update(storeName).digest("base64").slice(0, HASH_CHARACTERS);
+export function markOf(storeName: string, prefix: string = MARK_PREFIX): string {
+  return prefix + createHash("sha256").update(storeName).digest("base64").slice(0, HASH_CHARACTERS);
 }
 
 /** Replaces the marks of the stores that an earlier topology had. */

@@ -47,7 +47,14 @@ export function joinByForeignKey<K, R>(
       return hasStableKeys ? adoptSubscription(primary, foreign) : undefined;
     },
   };
-  const join: ForeignKeyJoin = { ...functions, primary, foreign, subscriptionTopic, subscriptions };
+  const join: ForeignKeyJoin = {
+    ...functions,
+    primary,
+    foreign,
+    subscriptionTopic,
+    subscriptions,
+    requests: new WeakMap(),
+  };
   graph.processor(sender, [primaryFlow.node], sendSubscriptions(join));
   const requests = { ...primaryFlow, node: sender, ...content };
   graph.copartition(foreignFlow, graph.through(requests, { topic: subscriptionTopic, sink, source, partitions: 0 }));
@@ -57,7 +64,7 @@ export function joinByForeignKey<K, R>(
   const notifier = own("SUBSCRIPTION-PROCESSOR", "foreign-join-subscription");
   const foreignView = foreignFlow.table.view();
   graph.processor(receiver, [source], storeSubscriptions(join), () => [subscriptions]);
-  graph.processor(responder, [receiver], respondToSubscriptions(foreignView), () => foreignView.stores);
+  graph.processor(responder, [receiver], respondToSubscriptions(foreignView), () => foreignView.stores, "join");
   graph.processor(notifier, [foreignFlow.node], notifySubscribers(join), () => [subscriptions]);
 
   const responses = graph.through(

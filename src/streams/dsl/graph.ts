@@ -84,8 +84,14 @@ export class Graph {
     return named ?? this.name(`${prefix}-STATE-STORE`);
   }
 
-  processor(name: string, parents: readonly string[], create: ProcessorSpec["create"], stores = NO_STORES): void {
-    this.topology.parts.nodes.push({ kind: "processor", name, parents, create, stores });
+  processor(
+    name: string,
+    parents: readonly string[],
+    create: ProcessorSpec["create"],
+    stores = NO_STORES,
+    keyRole?: ProcessorSpec["keyRole"],
+  ): void {
+    this.topology.parts.nodes.push({ kind: "processor", name, parents, create, stores, keyRole });
   }
 
   sink(name: string, flow: Flow, topic: SinkSpec["topic"], isInternal: boolean, more: Partial<SinkSpec> = {}): void {
@@ -186,6 +192,6 @@ export function tableFlow(
   closeDelayMs: number | null = null,
   parents: readonly string[] = [flow.node],
 ): TableFlow {
-  flow.graph.processor(name, parents, table.create, table.stores);
+  flow.graph.processor(name, parents, table.create, table.stores, "table");
   return { ...flow, node: name, table, closeDelayMs };
 }

@@ -182,8 +182,8 @@ export class KTable<K, V, Deleted extends null = null> {
     const sources = graph.copartition(this.flow, other.flow);
     const flow = withSerdes({ ...this.flow, sources, valueSerde: undefined }, options);
     const { left, right, merged } = tableJoin(kind, this.flow.table, other.flow.table, joiner, storeOf(flow, options));
-    graph.processor(leftName, [this.flow.node], left.create, left.stores);
-    graph.processor(rightName, [other.flow.node], right.create, right.stores);
+    graph.processor(leftName, [this.flow.node], left.create, left.stores, "join");
+    graph.processor(rightName, [other.flow.node], right.create, right.stores, "join");
     const delays = [this.flow.closeDelayMs, other.flow.closeDelayMs];
     const closeDelayMs = delays.includes(null) ? null : Math.max(...(delays as number[]));
     return new KTable(tableFlow(flow, name, merged, closeDelayMs, [leftName, rightName]));

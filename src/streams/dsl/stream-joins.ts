@@ -47,7 +47,7 @@ export function joinTable<K, V>(
   const name = graph.name(kind === "left" ? "KSTREAM-LEFTJOIN" : "KSTREAM-JOIN", options.name);
   const view = table.table.view();
   const create = streamTableJoin(kind, view, (key) => key, joiner);
-  graph.processor(name, [flow.node], create, () => view.stores);
+  graph.processor(name, [flow.node], create, () => view.stores, "lookup");
   return { ...flow, node: name, valueSerde: undefined, sources: graph.copartition(flow, table) };
 }
 
@@ -107,8 +107,8 @@ export function joinStreams<K, V, VO>(
         };
   const join: StreamJoin = { name, kind, windows, joiner, stores, unmatched };
   const andShared = (store: StoreSpec) => (): StoreSpec[] => (unmatched === null ? [store] : [store, unmatched]);
-  graph.processor(leftWindow, [left.node], joinWindow(stores.left), () => [stores.left]);
-  graph.processor(rightWindow, [right.node], joinWindow(stores.right), () => [stores.right]);
+  graph.processor(leftWindow, [left.node], joinWindow(stores.left), () => [stores.left], "join");
+  graph.processor(rightWindow, [right.node], joinWindow(stores.right), () => [stores.right], "join");
   graph.processor(leftName, [leftWindow], joinSide(join, "left"), andShared(stores.right));
   graph.processor(rightName, [rightWindow], joinSide(join, "right"), andShared(stores.left));
   graph.processor(name, [leftName, rightName], (context) => (record) => context.forward(record));

@@ -95,9 +95,11 @@ export function sessionAggregate(
     const putSession = store.preparePut(session.key, aggregate);
     const isUpdate = start === end;
     for (const [index, each] of isUpdate ? [] : near.entries()) {
+      store.beforeChange(each.key);
       store.put(each.key, null, timestamp);
       context.forward(changeOf(inWindow(record, windowOf(each)), null, oldValues[index], windowOf(each).end));
     }
+    store.beforeChange(session.key);
     putSession(timestamp);
     context.forward(changeOf(session, aggregate, isUpdate ? oldValues[0] : null, end));
   });

@@ -8,7 +8,7 @@ import { syncResult } from "../errors.ts";
 import { hooksOf } from "../serde-hooks.ts";
 import type { SerdePair } from "../serdes.ts";
 import type { StateStore } from "../state/state-store.ts";
-import type { Change, NodeContext, ProcessorSpec, StoreSpec } from "../topology/specs.ts";
+import type { Change, NodeContext, ProcessorSpec, StoreSpec, StreamRecord, TaskServices } from "../topology/specs.ts";
 import { murmur3 } from "./murmur3.ts";
 import { instructions, primaryKeyTopic, type Response, type Subscription, valueHashTopic } from "./subscriptions.ts";
 import type { Lookup, TableView } from "./table.ts";
@@ -24,6 +24,8 @@ export interface ForeignKeyJoin {
   readonly subscriptionTopic: string;
   /** By foreign key length (4) | foreign key | primary key. */
   readonly subscriptions: StoreSpec;
+  /** By task: asks for a response to the record's key with this value. False if the value has no foreign key. */
+  readonly requests: WeakMap<TaskServices, (record: StreamRecord, value: unknown) => boolean>;
 }
 
 type Create = ProcessorSpec["create"];
@@ -39,6 +41,19 @@ function hasher(join: ForeignKeyJoin, context: NodeContext): (value: unknown) =>
   return (value) => (value === null ? null : murmur3(join.primary.valueSerde.serialize(value, topic)));
 }
 
+/**
+ * A cache can drop a change without forwarding it, as when a row is written and deleted again. A response that was
+ * built from that change, or dropped for it, would never be corrected. So a key's change is forwarded before a read.
+ */
+function openForwarded(view: TableView, context: NodeContext): Lookup {
+  const lookUp = view.open(context);
+  const cached = view.stores.map(({ name }) => context.task.store(name)).filter(({ isCached }) => isCached);
+  return (key) => {
+    for (const store of cached) store.flushKey(key);
+    return lookUp(key);
+  };
+}
+
 /** Gets the changes of the primary table. */
 export const sendSubscriptions =
   (join: ForeignKeyJoin): Create =>
@@ -47,16 +62,28 @@ export const sendSubscriptions =
     const topic = topicOf(join, context);
     const bytesOf = (key: unknown): Uint8Array | null =>
       key === null ? null : join.foreign.keySerde.serialize(key, topic);
+    const foreignKeyOf = (value: unknown, key: unknown): unknown =>
+      value === null ? null : (syncResult("join", join.foreignKeyOf(value, key)) ?? null);
+    const subscription = (primaryKey: unknown, hash: Uint8Array | null, instruction: number): Subscription => ({
+      hash,
+      primaryKey,
+      primaryPartition: context.task.partition,
+      instruction,
+    });
+    join.requests.set(context.task, (record, value) => {
+      const key = foreignKeyOf(value, record.key);
+      if (key === null) return false;
+      context.forward({ ...record, key, value: subscription(record.key, hashOf(value), instructions.respond) });
+      return true;
+    });
     return (record) => {
       const { newValue, oldValue, isOutdated } = record.value as Change;
       if (isOutdated === true) return context.drop("its table has a later version");
       if (newValue === null && oldValue === null) return;
-      const [oldKey, newKey] = [oldValue, newValue].map((value) =>
-        value === null ? null : (syncResult("join", join.foreignKeyOf(value, record.key)) ?? null),
-      );
-      const sender = { hash: hashOf(newValue), primaryKey: record.key, primaryPartition: context.task.partition };
+      const [oldKey, newKey] = [oldValue, newValue].map((value) => foreignKeyOf(value, record.key));
+      const hash = hashOf(newValue);
       const send = (key: unknown, instruction: number): void =>
-        context.forward({ ...record, key, value: { ...sender, instruction } satisfies Subscription });
+        context.forward({ ...record, key, value: subscription(record.key, hash, instruction) });
       const hasMoved = oldKey !== null && !isSame(bytesOf(oldKey), bytesOf(newKey));
       if (join.isLeft || (hasMoved && newKey !== null)) {
         if (hasMoved) send(oldKey, instructions.unsubscribe);
@@ -101,7 +128,7 @@ export const storeSubscriptions =
 export const respondToSubscriptions =
   (foreignTable: TableView): Create =>
   (context) => {
-    const lookUp = foreignTable.open(context);
+    const lookUp = openForwarded(foreignTable, context);
     return ({ key, value, timestamp, headers }) => {
       const { instruction, hash, primaryKey, primaryPartition } = value as Subscription;
       if (instruction === instructions.unsubscribe) return;
@@ -140,7 +167,7 @@ export const notifySubscribers =
 export const resolveResponses =
   (join: ForeignKeyJoin, primaryTable: TableView): Create =>
   (context) => {
-    const lookUp = primaryTable.open(context);
+    const lookUp = openForwarded(primaryTable, context);
     const hashOf = hasher(join, context);
     const topic = valueHashTopic(topicOf(join, context));
     // A subscription can be years old. Its hash is of the bytes that the serde wrote then, maybe with another schema.
@@ -156,8 +183,12 @@ export const resolveResponses =
       const { hash, foreignValue } = record.value as Response;
       const found = lookUp(record.key);
       const value = found?.value ?? null;
-      // The newer value has sent its own subscription.
-      if (!isSame(hash, hashOf(value)) && !hadHash(found, hash)) return;
+      if (!isSame(hash, hashOf(value)) && !hadHash(found, hash)) {
+        // The newer value has sent its own subscription. In an inner join, that gets no response without a partner, so
+        // the result that this response would have deleted could stay.
+        if (join.isLeft || foreignValue !== null || join.requests.get(context.task)?.(record, value)) return;
+        return context.forward({ ...record, value: null });
+      }
       const hasResult = value !== null && (foreignValue !== null || join.isLeft);
       context.forward({ ...record, value: hasResult ? (join.joiner(value, foreignValue, record.key) ?? null) : null });
     };

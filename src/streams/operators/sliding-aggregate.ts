@@ -43,11 +43,9 @@ class SlidingUpdate {
     const { store } = writer;
     this.#input = input;
     this.#timeMs = record.timestamp;
-    const rows = store.bytes.windows(
-      store.innerKeyBytes(record.key),
-      this.#timeMs - 2 * differenceMs,
-      this.#timeMs + 1,
-    );
+    const [fromMs, toMs] = [this.#timeMs - 2 * differenceMs, this.#timeMs + 1];
+    store.requireWindows(fromMs, toMs);
+    const rows = store.bytes.windows(store.innerKeyBytes(record.key), fromMs, toMs);
     this.#near = Array.from(rows, ({ key, value, timestamp }) => ({
       start: store.bytes.timeOf(key),
       value,

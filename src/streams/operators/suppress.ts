@@ -12,6 +12,7 @@ import type { StateStore } from "../state/state-store.ts";
 import type { Change, NodeContext, RecordHeader, StoreSpec, StreamRecord } from "../topology/specs.ts";
 import type { Windowed } from "../windows.ts";
 import { observe } from "./aggregate.ts";
+import { ChangedRows } from "./changed-rows.ts";
 import { type Buffered, isPartList, javaBufferRow, unknownRow } from "./java-rows.ts";
 import type { TableOperator } from "./table.ts";
 
@@ -77,9 +78,15 @@ export function suppressedTable(parent: TableOperator, suppression: Suppression)
         open(context) {
           const lookUp = view.open(context);
           const rows = new BufferRows(context.task.store(spec.name));
+          // Until a change has reached the buffer, the table before shows it already.
+          const unbuffered = new ChangedRows(context.task, view.stores, (key) => lookUp(key));
+          rows.store.watchers.push((key) => unbuffered.delete(key));
           return (key) => {
             const buffered = rows.get(rows.keyBytes(key));
-            if (buffered === null) return lookUp(key);
+            if (buffered === null) {
+              const before = unbuffered.get(key);
+              return before === undefined ? lookUp(key) : before;
+            }
             return buffered.oldValue === null ? null : { value: rows.valueOf(buffered.oldValue), timestamp: -1 };
           };
         },
@@ -179,6 +186,7 @@ class SuppressionBuffer {
     const timeMs =
       earlier?.timeMs ?? (suppressed.timeLimitMs === null ? (key as Windowed<unknown>).window.end : timestamp);
     const oldValue = earlier === null ? rows.valueBytes(change.oldValue) : earlier.oldValue;
+    rows.store.beforeChange(key);
     rows.put(keyBytes, { timeMs, timestamp, oldValue, newValue: rows.valueBytes(change.newValue), headers });
     if (earlier === null) {
       rows.store.put(concat(BY_TIME, int64Bytes(timeMs), keyBytes), EMPTY, timestamp);
@@ -210,11 +218,13 @@ class SuppressionBuffer {
       // Two encodings of a key that were adopted as one have left two rows in the order.
       if (buffered === null) continue;
       const { timestamp, oldValue, newValue, headers } = buffered;
+      const decodedKey = rows.keyOf(key);
+      rows.store.beforeChange(decodedKey);
       rows.store.put(concat(BY_KEY, key), null, timestamp);
       // No result of the window has been forwarded, so there is nothing to delete.
       if (newValue === null && this.#suppression.suppressed.timeLimitMs === null) continue;
       const change: Change = { newValue: rows.valueOf(newValue), oldValue: rows.valueOf(oldValue) };
-      this.#context.forward({ key: rows.keyOf(key), value: change, timestamp, headers });
+      this.#context.forward({ key: decodedKey, value: change, timestamp, headers });
     }
   }
 }

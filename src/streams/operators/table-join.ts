@@ -1,5 +1,7 @@
 /** Joins with tables: table to table by key, and stream to table. */
-import type { Change, ProcessorSpec, StoreSpec } from "../topology/specs.ts";
+
+import type { Change, ProcessorSpec, StoreSpec, TaskServices } from "../topology/specs.ts";
+import { JoinResults } from "./join-results.ts";
 import { changeOf, storeView, type TableOperator, type TableView, TableWriter } from "./table.ts";
 
 export type JoinKind = "inner" | "left" | "outer";
@@ -29,21 +31,35 @@ export function tableJoin(
   const views = { left: leftTable.view(), right: rightTable.view() };
   let sendsOld = false;
   const join: Joiner = (left, right, key) => (hasResult(kind, left, right) ? (joiner(left, right, key) ?? null) : null);
+  const results = new WeakMap<TaskServices, JoinResults>();
   const side = (other: TableView, isLeft: boolean): Operator => ({
     stores: () => other.stores,
     create(context) {
-      const lookUp = other.open(context);
+      const forwarded = results.getOrInsertComputed(
+        context.task,
+        () =>
+          new JoinResults(context, [views.left, views.right], {
+            join,
+            hasResult: hasResult.bind(null, kind),
+            sendsOld,
+          }),
+      );
+      const lookUp = forwarded.lookUps[isLeft ? 1 : 0];
       const needsOther = kind === "inner" || (kind === "left" && !isLeft);
       return (record) => {
         const { key } = record;
         const { newValue, oldValue, isOutdated } = record.value as Change;
         if (isOutdated === true) return context.drop("its table has a later version");
         const found = lookUp(key);
-        if (found === null && (needsOther || (newValue === null && oldValue === null))) return;
+        const row = forwarded.received(record, isLeft, found !== null);
+        if (found === null && (needsOther || (newValue === null && oldValue === null))) return forwarded.skipped(row);
         const otherValue = found === null ? null : found.value;
         const resultOf = (own: unknown): unknown => (isLeft ? join(own, otherValue, key) : join(otherValue, own, key));
         const timestamp = Math.max(record.timestamp, found?.timestamp ?? -1);
-        context.forward(changeOf(record, resultOf(newValue), sendsOld ? resultOf(oldValue) : null, timestamp));
+        const result = resultOf(newValue);
+        // A processor can write to a table's store without its watchers.
+        const oldResult = row === undefined ? (sendsOld ? resultOf(oldValue) : null) : forwarded.replace(row, result);
+        context.forward(changeOf(record, result, oldResult, timestamp));
       };
     },
   });
@@ -90,11 +106,13 @@ export function streamTableJoin(
 ): Operator["create"] {
   return (context) => {
     const lookUp = view.open(context);
-    return ({ key, value, timestamp, headers }) => {
+    return (record) => {
+      const { key, value, timestamp, headers } = record;
       if (value === null) return context.drop("its value is null");
       const tableKey = keyOf(key, value) ?? null;
       if (tableKey === null && kind === "inner") return context.drop("its join key is null");
       const other = tableKey === null ? null : (lookUp(tableKey, timestamp)?.value ?? null);
+      if (other === null) context.task.keyMissed(context.name, record);
       if (other === null && kind === "inner") return;
       context.forward({ key, value: joiner(value, other, key) ?? null, timestamp, headers });
     };

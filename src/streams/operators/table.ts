@@ -78,6 +78,7 @@ export class TableWriter {
     const isOutdated = versions !== null && versions.nextTimestamp(slot.key, storedMs) !== null;
     // Decoded again, because an aggregator may have changed the object that it got.
     const oldValue = this.#sendsOld && !store.isCached ? store.read(slot) : null;
+    store.beforeChange(record.key);
     store.write(slot, value, storedMs, record.headers);
     if (!store.isCached) this.#context.forward(changeOf(record, value, oldValue, timestamp, isOutdated));
   }

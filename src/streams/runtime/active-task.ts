@@ -3,14 +3,18 @@ import { assert } from "../../../base/assert.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { fetchCommitted } from "../../client/consumer/committed-offsets.ts";
 import type { CoordinatorConnection } from "../../client/coordinator-connection.ts";
+import type { TopicInfo } from "../../client/topic-metadata.ts";
 import { partitionName } from "../../client/topic-partitions.ts";
 import { lostChangelogRefusal } from "../deploy/compare.ts";
 import { markFilled, markOf, markStores, wasFilled } from "../deploy/store-shapes.ts";
 import { StreamsError } from "../errors.ts";
 import type { StoreFiles } from "../ports.ts";
 import { openPair } from "../serdes.ts";
+import { isWindowed } from "../state/byte-store.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { ADOPTED_MARK, Adoption } from "../task/adoption.ts";
+import type { FirstKeys } from "../task/first-keys.ts";
+import { GROWN_MARK } from "../task/key-placement.ts";
 import { decodeOffsetMetadata, encodeOffsetMetadata } from "../task/offset-metadata.ts";
 import { Task, type TaskHost } from "../task/task.ts";
 import type { Subtopology } from "../topology/plan.ts";
@@ -18,9 +22,12 @@ import type { SourceSpec } from "../topology/specs.ts";
 import { type MatchedTopics, sinkTopics, sourceTopics } from "../topology/topics.ts";
 import type { ChangelogWatch } from "./changelog-watch.ts";
 import type { ChangelogProgress } from "./group-member.ts";
+import { readFirstKeys, type SampledInput } from "./read-first-keys.ts";
 import type { ReadPartition } from "./reader.ts";
 import { Restoration, type RestoreContext } from "./restore.ts";
+import { markerCount } from "./restore-start.ts";
 import { checkTakeover } from "./takeover.ts";
+import { deleteWindowMarks, WindowMarks } from "./window-marks.ts";
 import type { TaskOffset, Writer } from "./writer.ts";
 
 export interface TaskContext extends RestoreContext {
@@ -29,6 +36,8 @@ export interface TaskContext extends RestoreContext {
   readonly writer: Writer;
   readonly changelogs: ChangelogWatch;
   readonly host: TaskHost;
+  /** The tasks of a session share them. By the topics and their partition counts. */
+  readonly firstKeys: Map<string, Promise<FirstKeys | null>>;
 }
 
 interface Input {
@@ -59,6 +68,8 @@ export class ActiveTask {
   #opened: Promise<void> = Promise.resolve();
   /** The committed offsets still say that a store has rows, which the application has given up. */
   #hasDiscardedRows = false;
+  #committedCount = 0;
+  readonly #windowMarks = new Map<Restoration, WindowMarks>();
   readonly #storeMarks: readonly (readonly [mark: string, store: StateStore])[];
 
   constructor(context: TaskContext, subtopology: Subtopology, partition: number, matched: MatchedTopics) {
@@ -83,7 +94,10 @@ export class ActiveTask {
     const hasMoved = this.restorations.map((each) => each.step()).includes(true);
     if (!this.restorations.every(({ isDone }) => isDone)) return hasMoved;
     const { reader, settings, warn, host, writer } = this.#context;
-    if (this.#adoption === null) this.#checkChangelogs();
+    if (this.#adoption === null) {
+      this.#checkChangelogs();
+      this.#checkWindows();
+    }
     this.#adoption ??= new Adoption(this.task, host);
     if (!this.#adoption.step()) return true;
     if (this.#inputs.every(({ committed }) => committed < 0) && this.#hasState()) {
@@ -135,6 +149,8 @@ export class ActiveTask {
     assert(this.task.isFlushed, "offsets are committed only after the caches and calls have sent all their results");
     const filled = this.#storeMarks.filter(([, { bytes }]) => !bytes.isEmpty).map(([mark]) => mark);
     if (this.#storeMarks.length > 0) markFilled(marks, filled);
+    deleteWindowMarks(marks);
+    for (const each of this.#windowMarks.values()) each.mark(marks);
     return queues
       .filter(({ input }) => input.position >= 0)
       .filter(
@@ -151,6 +167,13 @@ export class ActiveTask {
     return this.#inputs.some(
       ({ read, committed }) => read !== null && read.position >= 0 && read.position !== committed,
     );
+  }
+
+  /** The committed offsets, in words. Null if the task has processed nothing since. */
+  get uncommittedFrom(): string | null {
+    if (this.#committedCount === this.task.processedRecords) return null;
+    const offsets = this.#inputs.map(({ topic, committed }) => `offset ${Math.max(0, committed)} of ${topic}`);
+    return `${offsets.join(" and ")} in partition ${this.partition}`;
   }
 
   /** A task writes no state before it has committed offsets. State without them shows that they were lost. */
@@ -173,7 +196,13 @@ export class ActiveTask {
   }
 
   committed(offsets: readonly TaskOffset[]): void {
+    const { writer, settings } = this.#context;
     this.#hasDiscardedRows = false;
+    this.#committedCount = this.task.processedRecords;
+    for (const [{ store }, marks] of this.#windowMarks) {
+      const end = writer.changelogEnd(store.topic, this.partition);
+      if (end >= 0) marks.committed(end + markerCount(settings));
+    }
     for (const { topic, partition, offset } of offsets) {
       const input = this.#inputs.find((each) => each.topic === topic);
       assert(input !== undefined && partition === this.partition, "a task commits only the offsets of its own inputs");
@@ -220,8 +249,53 @@ export class ActiveTask {
     }
   }
 
+  /** Most gaps are of windows that no record will need again, so the store itself refuses a read of a lost one. */
+  #checkWindows(): void {
+    const { client, settings, warn } = this.#context;
+    for (const restoration of this.restorations.filter(({ store }) => isWindowed(store.spec))) {
+      const { spec, bytes, topic } = restoration.store;
+      const marks = new WindowMarks(spec, bytes);
+      const isDiscarded = settings.discardedStores.includes(spec.name);
+      this.#hasDiscardedRows ||= isDiscarded && bytes.gap !== null;
+      const hasLost = marks.restored(this.task.marks, {
+        isLogEmptied: restoration.isLogEmptied,
+        retainedFromMs: client.ports.clock.nowMs() - restoration.retentionMs,
+        streamTime: this.#committedTime,
+        isDiscarded,
+      });
+      if (hasLost) {
+        warn(
+          `Partition ${this.partition} of the store ${spec.name} lacks old windows that ${topic} has deleted. ` +
+            "Queries do not find them, and the instance stops if a record needs one.",
+        );
+      }
+      marks.committed(restoration.offsetSum);
+      this.#windowMarks.set(restoration, marks);
+    }
+  }
+
+  /** The stream time by the committed offsets. An offset that a tool has set has none, which is -1. */
+  get #committedTime(): number {
+    return Math.max(-1, ...this.#inputs.map(({ metadata }) => decodeOffsetMetadata(metadata).time));
+  }
+
   #hasState(): boolean {
     return this.restorations.some(({ store }) => !store.bytes.isEmpty);
+  }
+
+  /** An application with stores is reset after its inputs have grown, so a task has to look only when it begins. */
+  async #findAddedPartitions(inputs: readonly SampledInput[]): Promise<void> {
+    const { placement, marks } = this.task;
+    const { reader, firstKeys } = this.#context;
+    const isBeginning = this.#committedTime < 0;
+    const topicOf = ({ topic }: SampledInput): TopicInfo | undefined => reader.metadata.topics.get(topic);
+    const sampled = inputs.filter((each) => placement.dependsOn(each.source));
+    if (!(isBeginning || marks.has(GROWN_MARK)) || sampled.every((each) => (topicOf(each)?.partitions.length ?? 0) < 2))
+      return;
+    const layout = sampled.map((each) => `${each.topic}:${topicOf(each)?.partitions.length}`).join();
+    placement.firstKeys = await firstKeys.getOrInsertComputed(layout, () => readFirstKeys(this.#context, sampled));
+    if (placement.firstKeys === null) marks.delete(GROWN_MARK);
+    else if (isBeginning) marks.set(GROWN_MARK, 0);
   }
 
   async #checkTakeover(): Promise<void> {
@@ -284,6 +358,7 @@ export class ActiveTask {
     for (const store of stores) {
       if (this.state === "opening") this.restorations.push(await Restoration.begin(this.#context, store, partition));
     }
+    await this.#findAddedPartitions(inputs);
     if (!this.task.marks.has(ADOPTED_MARK)) await this.#checkTakeover();
     for (const { source, topic } of inputs.filter((each) => each.source.pattern !== undefined)) {
       await openPair(source, { topic, isWritten: false, isInternal: false });

@@ -10,6 +10,7 @@ import { CoordinatorConnection } from "../../client/coordinator-connection.ts";
 import { StreamsError } from "../errors.ts";
 import type { StreamsPorts } from "../ports.ts";
 import type { HostInfo, Settings } from "../settings.ts";
+import { adviceForAddedPartitions } from "../task/added-partitions.ts";
 import type { Plan } from "../topology/plan.ts";
 import type { MatchedTopics } from "../topology/topics.ts";
 import { Signal } from "./signal.ts";
@@ -97,6 +98,15 @@ const patienceMs: Readonly<Record<number, number>> = {
   [statusCodes.assignmentDelayed]: Infinity,
   [statusCodes.noMatchingTopic]: Infinity,
 };
+
+/** For an internal topic with the wrong number of partitions, a status names the topic, but not the cause. */
+export function groupRefusal(plan: Plan, { statusCode, statusDetail }: Status): StreamsError {
+  const isOutgrown =
+    statusCode === statusCodes.incorrectlyPartitionedTopics && !/same number of partitions/.test(statusDetail);
+  return new StreamsError(
+    `The group cannot run: ${statusDetail}${isOutgrown ? `. ${adviceForAddedPartitions(plan)}` : ""}`,
+  );
+}
 
 /** The group runs another topology than this instance. */
 export class OtherTopology extends Error {}
@@ -201,7 +211,7 @@ export class GroupMember {
       const startMs = this.#statusSinceMs.get(statusCode) ?? nowMs;
       const limitMs = patienceMs[statusCode];
       if (limitMs !== undefined) sinceMs.set(statusCode, startMs);
-      if (nowMs - startMs >= (limitMs ?? Infinity)) throw new StreamsError(`The group cannot run: ${statusDetail}`);
+      if (nowMs - startMs >= (limitMs ?? Infinity)) throw groupRefusal(this.options.plan, { statusCode, statusDetail });
       if (statusCode !== statusCodes.assignmentDelayed && nowMs - startMs >= 2_000) this.options.warn(statusDetail);
     }
     this.#statusSinceMs = sinceMs;

@@ -6,7 +6,7 @@ import { KafkaError } from "../../../protocol/errors.ts";
 import { listTopics, topicMetadata } from "../../client/admin/topics.ts";
 import type { Client } from "../../client/client.ts";
 import { throttled } from "../../client/throttled.ts";
-import { StreamsError, UnavailableError } from "../errors.ts";
+import { MisplacedKeyError, StreamsError, UnavailableError } from "../errors.ts";
 import { GLOBAL_TASK, type StoreFiles, type StreamsPorts } from "../ports.ts";
 import type { Settings } from "../settings.ts";
 import { globalStore } from "../state/global-store.ts";
@@ -18,7 +18,7 @@ import { isAsync } from "../topology/stages.ts";
 import { ChangelogWatch } from "./changelog-watch.ts";
 import { connect, isRecoverable, isTransactionLost, isUnavailable } from "./connection.ts";
 import { prepareDeployment } from "./deployment.ts";
-import type { HostTasks } from "./group-member.ts";
+import { groupRefusal, type HostTasks, statusCodes } from "./group-member.ts";
 import { groupTopology } from "./group-topology.ts";
 import { sampleKeys } from "./key-samples.ts";
 import { Membership } from "./membership.ts";
@@ -27,6 +27,7 @@ import { neededCheckpoint, Restoration, type RestoreContext, type RestoreProgres
 import { CHECKPOINT_INTERVAL_MS, Session } from "./session.ts";
 import { Signal } from "./signal.ts";
 import { StoredOffsets } from "./stored-offsets.ts";
+import { prepareTopics } from "./topic-layout.ts";
 import { TransactionLimit } from "./transaction-limit.ts";
 import { explainTransactionRefusal } from "./transaction-refusal.ts";
 import { Writer } from "./writer.ts";
@@ -157,7 +158,9 @@ export class Instance {
       });
       this.#membership = membership;
       membership.run().catch((failure) => this.fail(failure));
-      await this.#runSessions(context, directory, membership);
+      await this.#runSessions(context, directory, membership).catch(async (failure) => {
+        throw failure instanceof MisplacedKeyError ? await this.#explainMisplaced(failure, membership) : failure;
+      });
     } catch (failure) {
       // A stop before the instance joins the group closes the client under whatever it was waiting for.
       if (!this.#isStopping || this.#client?.isClosed !== true || this.#failure !== null)
@@ -198,6 +201,13 @@ export class Instance {
     } catch (failure) {
       throw explainTransactionRefusal(failure, this.#settings.applicationId);
     }
+  }
+
+  /** Producers can use a topic's new partitions before the group has noticed them. */
+  async #explainMisplaced(failure: StreamsError, { options }: Membership): Promise<StreamsError> {
+    const layout = await prepareTopics(options).catch(() => null);
+    const status = layout?.status.find(({ statusCode }) => statusCode === statusCodes.incorrectlyPartitionedTopics);
+    return status === undefined ? failure : groupRefusal(this.#plan, status);
   }
 
   /** A commit may be waiting for a record that can never be written. */
@@ -303,7 +313,7 @@ export class Instance {
         });
         if (writer === null) return;
         this.#hasConnected = true;
-        await this.#runSession(new Session({ ...shared, writer }));
+        await this.#runSession(new Session({ ...shared, writer }), shared.limit);
       } catch (failure) {
         if (this.#failure !== null || !this.#hasConnected || !isRecoverable(failure)) throw failure;
         const what = isUnavailable(failure) ? "The cluster is unavailable" : "This instance was fenced";
@@ -321,7 +331,7 @@ export class Instance {
     }
   }
 
-  async #runSession(session: Session): Promise<void> {
+  async #runSession(session: Session, limit: TransactionLimit): Promise<void> {
     this.session = session;
     try {
       while (!this.#isStopping) {
@@ -334,6 +344,7 @@ export class Instance {
     } catch (failure) {
       // After a recoverable failure the next producer aborts the transaction.
       if (!isRecoverable(failure)) await abortQuickly(session.writer, this.#ports.clock);
+      else if (!isUnavailable(failure)) limit.fenced(session.openTransaction, failure);
       throw failure;
     } finally {
       this.session = null;

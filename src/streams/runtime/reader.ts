@@ -26,6 +26,8 @@ export class ReadPartition implements PartitionInput {
   readonly topic: string;
   readonly partition: number;
   readonly feed: PartitionFeed;
+  /** Where the log began when the position was last found to be out of range; -1 if it never was. */
+  resetTo = -1;
   #records: ConsumerRecord[] = [];
   #at = 0;
 
@@ -88,6 +90,8 @@ export class Reader {
   readonly #starts = new StartPositions();
   /** Of the tasks' inputs. Only their start positions are kept there: the writer commits a task's offsets. */
   readonly #inputs = new WeakMap<PartitionFeed, PartitionProgress>();
+  /** All other partitions. */
+  readonly #followed = new WeakMap<PartitionFeed, ReadPartition>();
 
   constructor(client: Client, events: ReaderEvents) {
     const warn = (message: string, partition: string): void => events.warn(`Cannot read ${partition}: ${message}`);
@@ -103,7 +107,10 @@ export class Reader {
       watch: (task) => void task.catch(failed).finally(() => events.wake()),
       warn: (message) => events.warn(message),
       onMoved: (feed, cause) => {
-        if (cause === "reset") this.#inputs.get(feed)?.markStart();
+        if (cause !== "reset") return;
+        this.#inputs.get(feed)?.markStart();
+        const followed = this.#followed.get(feed);
+        if (followed !== undefined) followed.resetTo = feed.offset;
       },
     });
   }
@@ -126,7 +133,8 @@ export class Reader {
 
   /** An offset of -1 starts where `reset` says. */
   add(place: TopicPartition, offset: number, reset: Settings["offsetReset"]): ReadPartition {
-    return new ReadPartition(this.#loop.add(place, offset < 0 ? reset : { offset, leaderEpoch: -1 }, { reset }));
+    const feed = this.#loop.add(place, offset < 0 ? reset : { offset, leaderEpoch: -1 }, { reset });
+    return this.#followed.getOrInsertComputed(feed, () => new ReadPartition(feed));
   }
 
   remove({ feed }: ReadPartition): void {

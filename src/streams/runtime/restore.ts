@@ -1,21 +1,18 @@
 /**
- * Brings a store up to date with a topic: its changelog, or the topic of a global table. It starts at the store's
- * checkpoint if that belongs to the same topic, is still in the log and is not too old, and otherwise from nothing.
+ * Brings a store up to date with a topic: its changelog, or the topic of a global table. `restore-start.ts`
+ * says where it begins.
  */
 import { assert } from "../../../base/assert.ts";
-import { describeConfigs } from "../../client/admin/configs.ts";
-import { allOffsets, listOffsets, offsetTimes } from "../../client/admin/leaders.ts";
 import type { Client } from "../../client/client.ts";
-import { isError } from "../../client/consumer/membership.ts";
-import { partitionName } from "../../client/topic-partitions.ts";
 import { RecordError } from "../errors.ts";
 import type { Settings } from "../settings.ts";
 import { type ByteStore, isWindowed } from "../state/byte-store.ts";
-import { GlobalStore, UndecodableRecord } from "../state/global-store.ts";
+import { UndecodableRecord } from "../state/global-store.ts";
 import type { FollowedRecord, StateStore } from "../state/state-store.ts";
 import type { Failures } from "../task/failures.ts";
 import { RecordLoader } from "../task/record-loader.ts";
 import type { Reader, ReadPartition } from "./reader.ts";
+import { findStart, markerCount, type RestoreStart } from "./restore-start.ts";
 
 /** How far one partition of a store has been restored from its changelog. */
 export interface RestoreProgress {
@@ -59,7 +56,6 @@ interface Restoring {
 }
 
 const CHECKPOINT_AGE_MS_MAX = 600_000;
-const TOMBSTONE_RETENTION_MS_DEFAULT = 86_400_000;
 const RECORDS_PER_STEP = 500;
 
 /** Which stores write a checkpoint: all, or those for which it is worth its cost. */
@@ -76,44 +72,10 @@ export function neededCheckpoint(stores: readonly ByteStore[]): CheckpointScope 
   return shareOf(true) >= 1 ? "cheap" : null;
 }
 
-/**
- * Compaction removes a tombstone after `delete.retention.ms`. A file that is older may still have the row, and
- * restoring the rest of the topic would not delete it.
- */
-async function isTooOld(
-  context: RestoreContext,
-  store: StateStore,
-  ageMs: number,
-  isBehind: boolean,
-): Promise<boolean> {
-  const limitMs = Math.min(
-    context.settings.stateAgeMsMax,
-    isBehind ? await tombstoneRetentionMs(context.client, store.topic) : Infinity,
-  );
-  if (ageMs <= limitMs) return false;
-  const setting =
-    limitMs === context.settings.stateAgeMsMax
-      ? "state.cleanup.dir.max.age.ms"
-      : `the delete.retention.ms of ${store.topic}`;
-  context.warn(`Discarding a local file of the store ${store.spec.name}: it is older than ${setting}.`);
-  return true;
-}
-
-async function tombstoneRetentionMs(client: Client, topic: string): Promise<number> {
-  const described = await describeConfigs(client, "topic", [topic]).catch((failure) => {
-    // A global table's topic needs no more than Read.
-    if (isError(failure, "TOPIC_AUTHORIZATION_FAILED")) return null;
-    throw failure;
-  });
-  const setting = (wanted: string): string | undefined =>
-    described?.get(topic)?.find(({ name }) => name === wanted)?.value ?? undefined;
-  return setting("cleanup.policy") === "delete"
-    ? Infinity
-    : Number(setting("delete.retention.ms") ?? TOMBSTONE_RETENTION_MS_DEFAULT);
-}
-
 export class Restoration {
   readonly store: StateStore;
+  /** Of the changelog, if the store has begun with a gap. Otherwise 0. */
+  readonly retentionMs: number;
   readonly #context: RestoreContext;
   readonly #topicId: string;
   readonly #partitions: Restoring[];
@@ -124,6 +86,7 @@ export class Restoration {
   /** As in the last checkpoint. It advances only while the store has all of its topic. */
   #currentAtMs: number;
   #checkpointByMs: number;
+  #savedOffsetSum: number;
 
   /**
    * The end is the high watermark, not the last stable offset: records of an open transaction of the task's last owner
@@ -135,70 +98,44 @@ export class Restoration {
     partition: number | null,
     follows = partition === null,
   ): Promise<Restoration> {
-    const { topic } = store;
-    const { clock } = context.client.ports;
-    const info = context.reader.metadata.topics.get(topic);
-    const indexes = partition === null ? (info?.partitions.map((_, index) => index) ?? []) : [partition];
-    const places = indexes.map((index) => ({ topic, partition: index }));
-    const [starts, ends] = await Promise.all(
-      [offsetTimes.earliest, offsetTimes.latest].map(async (time) =>
-        allOffsets(await listOffsets(context.client, places, time)),
-      ),
-    );
-    const ranges = places.map((place) => ({
-      place,
-      start: starts?.get(partitionName(place)) as number,
-      end: ends?.get(partitionName(place)) as number,
-    }));
-    const topicId = info?.topicId ?? "";
-    const saved = store.bytes.load();
-    const savedAt = (index: number): number => saved?.offsets[index] ?? 0;
-    const isInLog =
-      saved?.topicId === topicId &&
-      ranges.every(({ place, start, end }) => savedAt(place.partition) >= start && savedAt(place.partition) <= end);
-    const isBehind = ranges.some(({ place, end }) => savedAt(place.partition) < end);
-    const isUsable =
-      isInLog &&
-      !(await isTooOld(context, store, clock.nowMs() - saved.currentAtMs, isBehind)) &&
-      (!(store instanceof GlobalStore) || (await store.loadRows()));
-    if (partition !== null && saved !== null && saved.topicId !== topicId) {
-      context.warn(
-        `Discarding partition ${partition} of the store ${store.spec.name}: ${topic} was deleted and created again.`,
-      );
-    }
-    if (!isUsable) await store.bytes.clear();
-    const partitions = ranges.map(({ place, start, end: endOffset }): Restoring => {
-      const startOffset = isUsable ? savedAt(place.partition) : start;
-      return {
+    const start = await findStart(context, store, partition);
+    const partitions = start.ranges.map(
+      ({ place, logStartOffset, startOffset, endOffset }): Restoring => ({
         input: context.reader.add(place, startOffset, "earliest"),
         loader:
           partition === null ? new RecordLoader(store.spec.name, store.spec, context.failures, context.wake) : null,
-        logStartOffset: start,
+        logStartOffset,
         startOffset,
         endOffset,
         restored: 0,
         isDone: false,
-      };
-    });
-    return new Restoration(context, store, topicId, partitions, follows, isUsable ? saved.currentAtMs : clock.nowMs());
+      }),
+    );
+    return new Restoration(context, store, start, partitions, follows);
   }
 
   private constructor(
     context: RestoreContext,
     store: StateStore,
-    topicId: string,
+    start: RestoreStart,
     partitions: Restoring[],
     follows: boolean,
-    currentAtMs: number,
   ) {
-    this.#currentAtMs = currentAtMs;
+    this.#currentAtMs = start.currentAtMs;
     this.#checkpointByMs = context.client.ports.clock.ticksMs() + CHECKPOINT_AGE_MS_MAX;
     this.#context = context;
     this.store = store;
-    this.#topicId = topicId;
+    this.#topicId = start.topicId;
+    this.retentionMs = start.retentionMs;
     this.#partitions = partitions;
     this.#follows = follows;
     for (const each of partitions) this.#advanced(each);
+    this.#savedOffsetSum = this.offsetSum;
+  }
+
+  /** The topic had records once, and none when the restoration began. */
+  get isLogEmptied(): boolean {
+    return this.#partitions.every(({ logStartOffset, endOffset }) => logStartOffset === endOffset && endOffset > 0);
   }
 
   get isDone(): boolean {
@@ -238,6 +175,7 @@ export class Restoration {
     let hasMoved = false;
     for (const each of this.#partitions) {
       if (each.isDone && !this.#follows) continue;
+      this.#noteGap(each.input);
       this.#apply(each);
       if (each.input.position < 0 || each.input.position === this.#offsets[each.input.partition]) continue;
       hasMoved = true;
@@ -259,7 +197,10 @@ export class Restoration {
     const isCurrent = this.isDone && !(this.#follows && this.#partitions.some(({ input }) => input.isBehind));
     // A store without writes must not look old at the next start.
     const needsNewTime = isCurrent && clock.nowMs() - this.#currentAtMs >= CHECKPOINT_AGE_MS_MAX;
-    if ((bytes.pendingWrites === 0 && !needsNewTime) || !isDue) return;
+    // Nor must it look incomplete after records that have changed no row.
+    const hasChanged = bytes.pendingWrites > 0 || (isForced && this.offsetSum !== this.#savedOffsetSum);
+    if ((!hasChanged && !needsNewTime) || !isDue) return;
+    this.#savedOffsetSum = this.offsetSum;
     if (isCurrent) this.#currentAtMs = clock.nowMs();
     bytes.checkpoint({ topicId: this.#topicId, offsets: this.#offsets, currentAtMs: this.#currentAtMs });
     this.#checkpointByMs = clock.ticksMs() + CHECKPOINT_AGE_MS_MAX;
@@ -267,6 +208,13 @@ export class Restoration {
 
   stop(): void {
     for (const { input } of this.#partitions) this.#context.reader.remove(input);
+  }
+
+  /** Retention can overtake a reader that is slow or cut off. */
+  #noteGap({ partition, resetTo }: ReadPartition): void {
+    const { spec, bytes } = this.store;
+    const hasSkipped = resetTo > (this.#offsets[partition] ?? 0) + markerCount(this.#context.settings);
+    if (hasSkipped && isWindowed(spec)) bytes.gap = { offset: resetTo };
   }
 
   #apply(restoring: Restoring): void {

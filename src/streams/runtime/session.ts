@@ -14,10 +14,10 @@ import { type Assignment, type GroupMember, splitTaskId } from "./group-member.t
 import { type CheckpointScope, neededCheckpoint } from "./restore.ts";
 import type { Signal } from "./signal.ts";
 import { StandbyTask } from "./standby-task.ts";
-import type { TransactionLimit } from "./transaction-limit.ts";
+import type { OpenTransaction, TransactionLimit } from "./transaction-limit.ts";
 import type { Committer, Writer } from "./writer.ts";
 
-export interface SessionOptions extends Omit<TaskContext, "host" | "coordinator"> {
+export interface SessionOptions extends Omit<TaskContext, "host" | "coordinator" | "firstKeys"> {
   readonly plan: Plan;
   readonly membership: GroupMember;
   readonly signal: Signal;
@@ -50,6 +50,9 @@ export class Session {
   #failure: unknown = null;
   #turn = 0;
   #uncommittedRecords = 0;
+  /** When the work since the last commit began. */
+  #begunAtMs: number;
+  #processingMs = 0;
   #commitAtMs: number;
   #checkpointAtMs: number;
   #purgeAtMs: number;
@@ -62,6 +65,7 @@ export class Session {
     this.writer = writer;
     this.#losses = membership.losses;
     this.#committer = membership.committer(this.#losses);
+    this.#begunAtMs = this.#clock.ticksMs();
     this.#commitAtMs = this.#clock.ticksMs() + settings.commitIntervalMs;
     this.#checkpointAtMs = this.#clock.ticksMs() + CHECKPOINT_INTERVAL_MS;
     this.#purgeAtMs = this.#clock.ticksMs() + settings.purgeIntervalMs;
@@ -93,7 +97,7 @@ export class Session {
       partitionCount: (topic) => options.reader.metadata.topics.get(topic)?.partitions.length ?? 1,
       changelog: (topic, partition) => writer.changelog(topic, partition),
     };
-    this.#context = { ...options, host: this.#host, coordinator: membership.coordinator };
+    this.#context = { ...options, host: this.#host, coordinator: membership.coordinator, firstKeys: new Map() };
   }
 
   /** It has its assignment, and all its tasks process. */
@@ -104,6 +108,11 @@ export class Session {
       target === this.#assignment &&
       [...this.tasks.values()].every(({ state }) => state === "running")
     );
+  }
+
+  get openTransaction(): OpenTransaction {
+    const positions = this.#running().flatMap((each) => each.uncommittedFrom ?? []);
+    return { positions, durationMs: this.#clock.ticksMs() - this.#begunAtMs, processingMs: this.#processingMs };
   }
 
   /** One round of work. Resolves with how long to wait for the next one, unless something happens before. */
@@ -140,12 +149,12 @@ export class Session {
       // All offsets, also unchanged ones: they are what makes the coordinator check that the member owns the tasks.
       // They also replace the offsets of an earlier transaction's request that has arrived late.
       const offsets = running.map((each) => each.offsets());
-      const startMs = this.#clock.ticksMs();
       await writer.commit(this.#committer, offsets.flat());
-      this.#options.limit.committed(this.#uncommittedRecords, this.#clock.ticksMs() - startMs);
+      this.#options.limit.committed(this.#uncommittedRecords, this.#clock.ticksMs() - this.#begunAtMs);
       for (const [index, each] of running.entries()) each.committed(offsets[index] ?? []);
     }
     this.#uncommittedRecords = 0;
+    this.#processingMs = 0;
     // From its end, so that slow commits still leave a whole interval for processing.
     this.#commitAtMs = this.#clock.ticksMs() + settings.commitIntervalMs;
     if (checkpoint !== null || this.#clock.ticksMs() >= this.#checkpointAtMs) {
@@ -157,7 +166,7 @@ export class Session {
 
   /** Without a commit. */
   async close(): Promise<void> {
-    if (this.writer.hasRejections) this.#options.limit.lostWithRejections();
+    if (this.writer.hasRejections) this.#options.limit.lost();
     this.writer.close();
     const closed = await Promise.allSettled(this.#all().map((each) => each.close()));
     this.tasks.clear();
@@ -269,7 +278,9 @@ export class Session {
 
   #process(): boolean {
     const tasks = this.#running().flatMap(({ task, awaitsFirstCommit }) => (awaitsFirstCommit ? [] : task));
-    const endMs = this.#clock.ticksMs() + SLICE_MS;
+    const startMs = this.#clock.ticksMs();
+    const endMs = startMs + SLICE_MS;
+    if (this.#uncommittedRecords === 0 && !this.writer.hasSent) this.#begunAtMs = startMs;
     let hasWorked = tasks.map((task) => task.poll()).includes(true);
     for (let idleTurns = 0; idleTurns < tasks.length && !this.writer.isFull && !this.#isAtLimit;) {
       const task = tasks[this.#turn++ % tasks.length] as (typeof tasks)[number];
@@ -283,6 +294,7 @@ export class Session {
       idleTurns = count === 0 ? idleTurns + 1 : 0;
       if (count > 0 && this.#clock.ticksMs() >= endMs) break;
     }
+    this.#processingMs += this.#clock.ticksMs() - startMs;
     return hasWorked;
   }
 

@@ -112,7 +112,7 @@ export function internalPartitionCounts({ subtopologies }: Topology, existing: E
   }
   for (const [topic, count] of counts) {
     if (count === 0 || (existing(topic) ?? count) === count) continue;
-    const detail = `The internal topic ${topic} has ${existing(topic)} partitions, but needs ${count}; reset the application.`;
+    const detail = `The internal topic ${topic} has ${existing(topic)} partitions, but needs ${count}`;
     throw new NotReady("incorrectlyPartitionedTopics", detail);
   }
   return counts;

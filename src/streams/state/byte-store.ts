@@ -30,6 +30,13 @@ export interface Checkpoint {
   readonly currentAtMs: number;
 }
 
+/** Of a windowed store: its changelog had deleted the records below `offset` before the store got them. */
+export interface ChangelogGap {
+  readonly offset: number;
+  /** No row with a later time is missing. Unknown until an active task has compared the gap with its offsets. */
+  readonly upToMs?: number;
+}
+
 interface Saved extends Omit<Checkpoint, "currentAtMs"> {
   /** Odradek 0.5 did not write it. */
   readonly currentAtMs?: number;
@@ -38,6 +45,7 @@ interface Saved extends Omit<Checkpoint, "currentAtMs"> {
   readonly segmentMs: number;
   readonly observedMs: number;
   readonly sequence: number;
+  readonly gap?: ChangelogGap | undefined;
 }
 
 const FORMAT_VERSION = 1;
@@ -74,6 +82,7 @@ export class ByteStore {
   sequence = 0;
   /** The highest time of any windowed key, or of any version. */
   observedMs = -1;
+  gap: ChangelogGap | null = null;
   /** Of the iterators that are open. */
   readonly snapshots = new Set<Snapshot>();
   readonly #database: Database;
@@ -204,6 +213,7 @@ export class ByteStore {
       return null;
     this.observedMs = saved.observedMs;
     this.sequence = saved.sequence;
+    this.gap = saved.gap ?? null;
     return { ...saved, currentAtMs: Math.min(saved.currentAtMs ?? Infinity, this.#database.modifiedMs) };
   }
 
@@ -221,6 +231,7 @@ export class ByteStore {
       currentAtMs,
       observedMs: this.observedMs,
       sequence: this.sequence,
+      gap: this.gap ?? undefined,
     };
     this.#database.put(SAVED_KEY, Buffer.from(JSON.stringify(saved)));
     this.#database.commit();
@@ -234,6 +245,7 @@ export class ByteStore {
     this.pendingBytes = 0;
     this.observedMs = -1;
     this.sequence = 0;
+    this.gap = null;
   }
 
   close(): Promise<void> {

@@ -4,7 +4,7 @@
  */
 import { assert } from "../../../base/assert.ts";
 import { compareBytes, latin1, putInt32 } from "../bytes.ts";
-import { RecordError, StreamsError } from "../errors.ts";
+import { describePosition, RecordError, StreamsError } from "../errors.ts";
 import { actualSerde } from "../serde-hooks.ts";
 import { deserialize, longSerde, type Serde, serialize, stringSerde } from "../serdes.ts";
 import type { Origin, RecordHeader, StoreSpec } from "../topology/specs.ts";
@@ -69,6 +69,8 @@ export class StateStore {
   readonly topic: string;
   /** Gets each changed slot when the cache is flushed, with the host's `origin` set to that of its last write. */
   onFlush: (slot: Slot, oldValue: Uint8Array | null) => void = () => {};
+  /** Of a table's store. Each is called with a row's key before the row changes. */
+  readonly watchers: ((key: unknown) => void)[] = [];
   readonly #options: StoreOptions;
   /** With the window. */
   readonly #keySerde: Serde<unknown>;
@@ -107,6 +109,10 @@ export class StateStore {
     const bytes = this.keyBytes(key);
     const id = this.keyOf(bytes) as string;
     return cache.get(id) ?? this.#remember(cache, id, bytes);
+  }
+
+  beforeChange(key: unknown): void {
+    for (const watcher of this.watchers) watcher(key);
   }
 
   /** Null if the key has no value. */
@@ -181,6 +187,26 @@ export class StateStore {
 
   /** Of a windowed store, by the time of the window; a null key means all. The keys of the entries are windowed. */
   windows(key: unknown, fromMs: number, toMs: number, snapshot?: Snapshot): Generator<Entry> {
+    this.requireWindows(fromMs, toMs);
+    return this.remainingWindows(key, fromMs, toMs, snapshot);
+  }
+
+  /** Before an operator reads these times. @throws StreamsError if the store may have lost rows of them */
+  requireWindows(fromMs: number, toMs: number): void {
+    const { gap, liveFromMs } = this.bytes;
+    if (gap === null || Math.max(fromMs, liveFromMs) > Math.min(toMs, gap.upToMs ?? Infinity)) return;
+    const { name } = this.spec;
+    const { origin } = this.#options.host;
+    throw new StreamsError(
+      `The store ${name} has lost windows that ${origin === null ? "a punctuation" : describePosition(origin)} needs: ` +
+        `its changelog ${this.topic} has deleted them, as it does after its retention.ms, and this instance's state.dir ` +
+        "has no complete copy. Start only an instance that has one, or compute the state again: stop all instances, and run " +
+        `streams-application-reset with all --input-topics. To go on without those windows, start once with odradek.discarded.stores=${name}.`,
+    );
+  }
+
+  /** As `windows`, for a query. It gets what the store has, as no result depends on it. */
+  remainingWindows(key: unknown, fromMs: number, toMs: number, snapshot?: Snapshot): Generator<Entry> {
     const { bytes } = this;
     const inner = serialize(this.spec.keySerde, key, this.topic);
     return this.#merged(bytes.windows(inner, fromMs, toMs, snapshot), (cached) => {
@@ -195,23 +221,23 @@ export class StateStore {
     if (this.#dirty.length === 0) return false;
     const dirty = this.#dirty.sort((left, right) => left.dirtySince - right.dirtySince);
     this.#dirty = [];
-    for (const slot of dirty) {
-      const { flushedValue: oldValue, value, origin } = slot;
-      slot.dirtySince = 0;
-      slot.flushedValue = value;
-      slot.origin = null;
-      if (value === null && oldValue === null) continue;
-      this.#options.host.origin = origin;
-      this.#options.host.cacheBytes -= oldValue?.length ?? 0;
-      try {
-        this.putBytes(slot.key, value, slot.timestamp);
-      } catch (cause) {
-        // No dead letter: the value holds the changes of other records too.
-        throw cause instanceof StreamsError ? cause : new RecordError("process", this.spec.name, origin, cause);
-      }
-      this.onFlush(slot, oldValue);
-    }
+    for (const slot of dirty) if (slot.dirtySince > 0) this.#flushSlot(slot);
     return true;
+  }
+
+  /** Writes and forwards one key's change now, if the cache has one. */
+  flushKey(key: unknown): void {
+    const slot = this.isDirty ? this.#cache?.get(this.idOf(key)) : undefined;
+    if (slot === undefined || slot.dirtySince === 0) return;
+    const { host } = this.#options;
+    const { origin } = host;
+    this.#flushSlot(slot);
+    host.origin = origin;
+  }
+
+  /** Equal for keys that the store takes for the same. */
+  idOf(key: unknown): string {
+    return this.#keySerde === stringSerde && typeof key === "string" ? key : latin1(this.keyBytes(key));
   }
 
   /** After a flush. The host resets its `cacheBytes`. */
@@ -256,10 +282,28 @@ export class StateStore {
 
   /** Not from the cache. */
   slotAt(key: Uint8Array): Slot {
+    if (this.bytes.gap !== null) this.requireWindows(this.bytes.timeOf(key), this.bytes.timeOf(key));
     const row = this.bytes.get(key);
     const value = row?.value ?? null;
     const timestamp = row?.timestamp ?? -1;
     return { key, value, timestamp, flushedValue: value, dirtySince: 0, origin: null, headers: noHeaders };
+  }
+
+  #flushSlot(slot: Slot): void {
+    const { flushedValue: oldValue, value, origin } = slot;
+    slot.dirtySince = 0;
+    slot.flushedValue = value;
+    slot.origin = null;
+    if (value === null && oldValue === null) return;
+    this.#options.host.origin = origin;
+    this.#options.host.cacheBytes -= oldValue?.length ?? 0;
+    try {
+      this.putBytes(slot.key, value, slot.timestamp);
+    } catch (cause) {
+      // No dead letter: the value holds the changes of other records too.
+      throw cause instanceof StreamsError ? cause : new RecordError("process", this.spec.name, origin, cause);
+    }
+    this.onFlush(slot, oldValue);
   }
 
   #remember(cache: Map<string, Slot>, id: string, key: Uint8Array): Slot {

@@ -165,9 +165,10 @@ export function windowQueries<K, V>(partitions: Partitions): ReadOnlyWindowStore
   return {
     fetch(key, fromMs = 0, toMs = Infinity) {
       requireKey(key);
-      return pairsOf(partitions, (store) => store.windows(key, fromMs, toMs));
+      return pairsOf(partitions, (store) => store.remainingWindows(key, fromMs, toMs));
     },
-    fetchAll: (fromMs = 0, toMs = Infinity) => pairsOf(partitions, (store) => store.windows(null, fromMs, toMs)),
+    fetchAll: (fromMs = 0, toMs = Infinity) =>
+      pairsOf(partitions, (store) => store.remainingWindows(null, fromMs, toMs)),
   };
 }
 

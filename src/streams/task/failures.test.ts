@@ -71,7 +71,7 @@ test("every record is counted, and each kind of warning is logged once in ten se
     failures.failed("process", "node", origin, "bad");
     failures.dropped("node", origin, "it is late");
     failures.dropped("node", null, "its key is null");
-    failures.waiting("node", "down");
+    void failures.waitForSerde("node", "down");
     return lines.splice(0).length;
   };
   expect([0, 9_999, 10_000].map(warningsAt)).toEqual([4, 0, 4]);

@@ -4,7 +4,7 @@ import { AssertionError } from "../../../base/assert.ts";
 import { messageOf } from "../../../base/message-of.ts";
 import type { Clock } from "../../../base/ports.ts";
 import type { NewRecord } from "../../../protocol/records/builder.ts";
-import { describePosition, RecordError, type RecordPosition, StreamsError } from "../errors.ts";
+import { describePosition, MisplacedKeyError, RecordError, type RecordPosition, StreamsError } from "../errors.ts";
 import type { Origin } from "../topology/specs.ts";
 
 export type FailedStep = "decode" | "process";
@@ -95,7 +95,7 @@ export class Failures {
   /** A key is in another partition than its state or the records that it joins. @throws StreamsError */
   misplaced(topicOrStore: string, problem: string): void {
     if (!this.settings.continuesAfterMisplacedKey)
-      throw new StreamsError(`${problem} To go on with wrong results instead, set odradek.misplaced.keys=warn.`);
+      throw new MisplacedKeyError(`${problem} To go on with wrong results instead, set odradek.misplaced.keys=warn.`);
     if (this.#isDue(`misplaced ${topicOrStore}`)) this.#logger.warn(problem);
   }
 

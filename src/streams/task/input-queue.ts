@@ -4,7 +4,6 @@ import { deserialize } from "../serdes.ts";
 import { copyHeader } from "../state/state-store.ts";
 import type { Origin, SourceSpec, StreamRecord } from "../topology/specs.ts";
 import type { Failures } from "./failures.ts";
-import type { KeyCheck } from "./key-placement.ts";
 import { RecordLoader } from "./record-loader.ts";
 
 export interface PartitionInput {
@@ -32,17 +31,11 @@ export class InputQueue {
   time = -1;
   readonly #failures: Failures;
   readonly #loader: RecordLoader;
-  readonly #checkKey: KeyCheck | null;
+  readonly #checksKeys: boolean;
   #head: Head | null = null;
 
-  constructor(
-    source: SourceSpec,
-    input: PartitionInput,
-    failures: Failures,
-    wake: () => void,
-    checkKey: KeyCheck | null,
-  ) {
-    this.#checkKey = checkKey;
+  constructor(source: SourceSpec, input: PartitionInput, failures: Failures, wake: () => void, checksKeys: boolean) {
+    this.#checksKeys = checksKeys;
     this.source = source;
     this.input = input;
     this.#failures = failures;
@@ -84,16 +77,24 @@ export class InputQueue {
     try {
       if (!this.#loader.isReady(raw)) return null;
       const key = deserialize(keySerde, raw.key, raw.topic);
-      if (key !== null) this.#checkKey?.(key, raw);
       const value = deserialize(valueSerde, raw.value, raw.topic);
       const record = { key, value, timestamp: raw.timestamp, headers: raw.headers };
       if (timestampExtractor !== undefined) record.timestamp = timestampExtractor(record);
-      if (Number.isSafeInteger(record.timestamp) && record.timestamp >= 0) return { record, origin };
+      if (Number.isSafeInteger(record.timestamp) && record.timestamp >= 0) {
+        return { record, origin: this.#checksKeys && key !== null ? this.#withKey(origin, raw, key) : origin };
+      }
       throw new RangeError(`Its timestamp must be an integer of at least 0, but is ${record.timestamp}`);
     } catch (cause) {
       this.#failures.failed("decode", name, origin, cause);
       return null;
     }
+  }
+
+  #withKey(origin: Origin, raw: ConsumerRecord, decoded: unknown): Origin {
+    const { topic, partition, offset, timestamp, key, value, headers } = origin;
+    const bytes = key ?? new Uint8Array(raw.key as Uint8Array);
+    const placed = { source: this.source, topic, partition, offset, decoded, key: bytes, timestamp };
+    return { topic, partition, offset, timestamp, key, value, headers, placed };
   }
 
   /** A cache keeps it, so it must hold no view of the fetch response. */

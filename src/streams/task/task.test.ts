@@ -2,7 +2,6 @@
 
 import { expect, spyOn, test } from "bun:test";
 import { BunClock } from "../../common/runtime/bun-clock.ts";
-import * as realTimers from "../../common/runtime/real-timers.ts";
 import { UnavailableError } from "../errors.ts";
 import { Serdes, StreamsBuilder } from "../index.ts";
 import { settingsOf } from "../settings.ts";
@@ -111,7 +110,7 @@ test("all inputs wait while a serde loads, also through an outage, and any other
   };
   a.add(2);
   b.add(1);
-  using timer = spyOn(realTimers, "setTimeout").mockImplementation((fire) => fire());
+  using timer = spyOn(BunClock.prototype, "after").mockImplementation((_ms, fire) => fire());
   for (let attempt = 0; attempt < 2; attempt++) {
     expect([run(), run()]).toEqual(["", ""]);
     await woken();

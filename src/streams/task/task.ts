@@ -11,12 +11,12 @@ import type { Database } from "../state/database.ts";
 import { byteStoreOf } from "../state/open-store.ts";
 import { StateStore, type StoreOptions } from "../state/state-store.ts";
 import { type Subtopology, storesOf } from "../topology/plan.ts";
-import type { AsyncWork, Origin, SourceSpec, StoreSpec } from "../topology/specs.ts";
+import type { AsyncWork, Origin, PlacedKey, SourceSpec, StoreSpec, StreamRecord } from "../topology/specs.ts";
 import { mayWait, stagesOf } from "../topology/stages.ts";
 import { changelogTopic } from "../topology/topics.ts";
 import type { Failures } from "./failures.ts";
 import { InputQueue, type PartitionInput } from "./input-queue.ts";
-import { checkStoredKeys, placementCheck } from "./key-placement.ts";
+import { GROWN_MARK, KeyPlacement } from "./key-placement.ts";
 import { Node, type NodeOwner } from "./node.ts";
 import { Pipeline } from "./pipeline.ts";
 import { Punctuations, type Turn } from "./punctuations.ts";
@@ -57,13 +57,18 @@ export class Task implements NodeOwner {
   readonly stores = new Map<string, StateStore>();
   readonly queues: InputQueue[] = [];
   readonly marks = new Map<string, number>();
+  readonly placement: KeyPlacement;
   readonly pipeline: Pipeline | null;
   readonly wallClockPunctuations = new Punctuations();
   readonly streamTimePunctuations: readonly Punctuations[];
   readonly timeListeners: (() => void)[] = [];
   origin: Origin | null = null;
   streamTime = -1;
+  processedRecords = 0;
   cacheBytes = 0;
+  noteBytes = 0;
+  readonly beforeFlushEnds: (() => boolean)[] = [];
+  readonly afterFlush: (() => void)[] = [];
   readonly #subtopology: Subtopology;
   readonly #host: TaskHost;
   /** The source node of each queue. */
@@ -85,6 +90,7 @@ export class Task implements NodeOwner {
     this.failures = host.failures;
     this.#subtopology = subtopology;
     this.#host = host;
+    this.placement = new KeyPlacement(subtopology, host);
     const { count, ofNode, ofResults } = stagesOf(subtopology.nodes);
     this.pipeline = subtopology.nodes.some(mayWait) ? new Pipeline(this, count) : null;
     this.streamTimePunctuations = Array.from({ length: count }, () => new Punctuations());
@@ -116,8 +122,8 @@ export class Task implements NodeOwner {
   }
 
   addInput(source: SourceSpec, input: PartitionInput): InputQueue {
-    const checkKey = placementCheck(source, input, this.#host);
-    const queue = new InputQueue(source, input, this.failures, () => this.wake(), checkKey);
+    const checksKeys = this.placement.addInput(source, input.topic);
+    const queue = new InputQueue(source, input, this.failures, () => this.wake(), checksKeys);
     this.queues.push(queue);
     this.#sources.push(this.#nodes.get(source.name) as Node);
     return queue;
@@ -126,10 +132,7 @@ export class Task implements NodeOwner {
   /** Creates the operators, once the stores are restored. */
   start(): void {
     for (const { time } of this.queues) this.streamTime = Math.max(this.streamTime, time);
-    for (const source of this.#subtopology.sources) {
-      const place = { topic: source.topics[0] ?? "", partition: this.partition };
-      for (const store of this.stores.values()) checkStoredKeys(source, place, store, this.#host);
-    }
+    for (const store of this.stores.values()) this.placement.checkStoredKeys(store, this.partition);
     for (const spec of this.#subtopology.nodes) {
       if (spec.kind === "source") continue;
       const node = this.#nodes.get(spec.name) as Node;
@@ -139,6 +142,7 @@ export class Task implements NodeOwner {
       } catch (cause) {
         throw new StreamsError(`Cannot start the processor ${spec.name}: ${messageOf(cause)}`, { cause });
       }
+      this.#checkKeysAt(node);
     }
   }
 
@@ -152,7 +156,9 @@ export class Task implements NodeOwner {
     if (queue === undefined || head === null) return false;
     if (this.#host.timeProblemOf !== undefined && this.#rejectsTime(queue)) return true;
     queue.advance();
+    this.processedRecords++;
     const { record } = head;
+    if (this.streamTime < 0 && this.marks.has(GROWN_MARK)) this.marks.set(GROWN_MARK, head.origin.timestamp);
     if (record.timestamp > this.streamTime) this.streamTime = record.timestamp;
     this.origin = head.origin;
     for (const listener of this.timeListeners) listener();
@@ -176,7 +182,7 @@ export class Task implements NodeOwner {
     for (;;) {
       this.pipeline?.drain();
       if (this.pipeline !== null && this.pipeline.size > 0) return false;
-      if (!this.#isDirty()) return true;
+      if (!this.#isDirty() && this.#endFlush()) return true;
       this.#eachStore((store) => store.flush());
     }
   }
@@ -205,6 +211,11 @@ export class Task implements NodeOwner {
     return this.#host.globals.get(name);
   }
 
+  keyMissed(node: string, record: StreamRecord): void {
+    const placed = this.#placedKeyOf(record);
+    if (placed !== null) this.placement.missed(node, placed);
+  }
+
   addAsyncWork(work: AsyncWork): void {
     this.#asyncWork.push(work);
   }
@@ -219,6 +230,23 @@ export class Task implements NodeOwner {
 
   onClose(close: () => void): void {
     this.#closers.push(close);
+  }
+
+  #checkKeysAt(node: Node): void {
+    const check = this.placement.checkOf(node.name);
+    if (check === null) return;
+    const { process: receive } = node;
+    node.process = (record) => {
+      const placed = this.#placedKeyOf(record);
+      if (placed !== null) check(placed);
+      receive(record);
+    };
+  }
+
+  /** Null if the record no longer has its input's key. */
+  #placedKeyOf({ key }: StreamRecord): PlacedKey | null {
+    const placed = this.origin?.placed;
+    return placed !== undefined && placed.decoded === key ? placed : null;
   }
 
   /** Before the record reaches a cache, where it would fail with others, or the stream time, which closes windows. */
@@ -273,6 +301,15 @@ export class Task implements NodeOwner {
     });
   }
 
+  /** False if a node had more to forward. */
+  #endFlush(): boolean {
+    if (this.noteBytes === 0) return true;
+    if (this.beforeFlushEnds.some((forward) => forward())) return false;
+    for (const listener of this.afterFlush) listener();
+    this.noteBytes = 0;
+    return true;
+  }
+
   #isDirty(): boolean {
     for (const store of this.stores.values()) if (store.isDirty) return true;
     return false;
@@ -283,11 +320,12 @@ export class Task implements NodeOwner {
   }
 
   #limitCaches(): void {
-    if (this.cacheBytes <= this.#host.cacheBytesMax) return;
+    if (this.cacheBytes + this.noteBytes <= this.#host.cacheBytesMax) return;
     this.#eachStore((store) => {
       store.flush();
       store.clearCache();
     });
     this.cacheBytes = 0;
+    if (this.noteBytes > 0) this.flush();
   }
 }

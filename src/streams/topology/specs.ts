@@ -34,6 +34,17 @@ export interface Origin extends RecordPosition {
   readonly key: Uint8Array | null;
   readonly value: Uint8Array | null;
   readonly headers: readonly RecordHeader[];
+  /** Only if its source's keys are checked. */
+  readonly placed?: PlacedKey | undefined;
+}
+
+/** The key of an input record, for the checks of its partition. */
+export interface PlacedKey extends RecordPosition {
+  readonly source: SourceSpec;
+  readonly decoded: unknown;
+  /** As its producer wrote it. */
+  readonly key: Uint8Array;
+  readonly timestamp: number;
 }
 
 /** Returns the event time of an input record, in ms since the epoch. */
@@ -71,6 +82,11 @@ export interface ProcessorSpec {
   readonly parents: readonly string[];
   /** It forwards its results through `NodeContext.after`. */
   readonly isAsync?: boolean;
+  /**
+   * How it depends on a key's records being in one partition: as a "table" that has a row for each key, as a "join" that
+   * keeps the records of both sides, or as a "lookup" of a stream's key in a table.
+   */
+  readonly keyRole?: "table" | "join" | "lookup" | undefined;
   /** A function, because a table gets its store only when a later node needs it. */
   stores(): readonly StoreSpec[];
   /** Called once for each task. Returns the function that gets the records. */
@@ -168,6 +184,12 @@ export interface TaskServices {
   origin: Origin | null;
   /** Numbers that are committed with the offsets, such as the time that a window operator has reached. */
   readonly marks: Map<string, number>;
+  /** Called once no cache holds a change. One that forwards anything returns true, and the flush goes on. */
+  readonly beforeFlushEnds: (() => boolean)[];
+  /** Called when every node has received all changes of the tables before it. */
+  readonly afterFlush: (() => void)[];
+  /** The memory that nodes hold until then. It counts as part of the cache. */
+  noteBytes: number;
   /** How long an asynchronous function may take. */
   readonly asyncTimeoutMs: number;
   /** For time limits. A test driver replaces only `nowMs`. */
@@ -176,6 +198,8 @@ export interface TaskServices {
   /** Of the task, or a global one. */
   store(name: string): StateStore;
   globalStore(name: string): StateStore | undefined;
+  /** A "lookup" node has found no row for the record. @throws StreamsError if the row is in another partition */
+  keyMissed(node: string, record: StreamRecord): void;
   addAsyncWork(work: AsyncWork): void;
   /** An asynchronous function has ended. */
   wake(): void;

@@ -13,6 +13,14 @@ export function sinkTopics(applicationId: string, { topic, isInternal }: SinkSpe
   return [isInternal ? `${applicationId}-${topic}` : topic];
 }
 
+/** The changelogs and repartition topics. */
+export function internalTopicsOf({ subtopologies }: Plan, applicationId: string): string[] {
+  return subtopologies.flatMap(({ stores, sinks }) => [
+    ...stores.map((store) => changelogTopic(applicationId, store)),
+    ...sinks.filter(({ isInternal }) => isInternal).flatMap((sink) => sinkTopics(applicationId, sink)),
+  ]);
+}
+
 /** By the name of each source with a pattern. */
 export type MatchedTopics = Readonly<Record<string, readonly string[]>>;
 

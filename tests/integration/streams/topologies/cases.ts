@@ -48,7 +48,7 @@ const afterSelfJoin = caseOf(
   ["in0 k2 1 20", "in1 k0 2 21", "in0 k1 3 21", "in0 k1 4 21", "in0 k1 5 23", "in1 k3 6 24", "in0 k3 7 25"],
 );
 
-/** The last three each show one of the differences. */
+/** The last three, and some of the first, each show one of the differences. */
 export const firstSeeds = (count) => [...new Set([...Array(count).keys(), 19, 124, 278])];
 export const RECORDED_SEEDS = 120;
 

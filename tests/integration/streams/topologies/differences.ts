@@ -25,6 +25,24 @@ function forwardReceivedOldValues(table) {
   });
 }
 
+/** Opens an operator or a view so that it learns of no change before it is forwarded. */
+function withoutWatchers({ task }, open) {
+  const counts = Array.from(task.stores.values(), (store) => [store, store.watchers.length]);
+  const opened = open();
+  for (const [{ watchers }, count] of counts) watchers.length = count;
+  return opened;
+}
+
+/** Java's join does not know what it has forwarded. Each side goes by the other table's present row. */
+function joinWithPresentRows({ flow }) {
+  const { nodes } = flow.graph.topology.parts;
+  const { parents } = nodes.find(({ name }) => name === flow.node);
+  for (const side of nodes.filter(({ name }) => parents.includes(name))) {
+    const { create } = side;
+    side.create = (context) => withoutWatchers(context, () => create(context));
+  }
+}
+
 /** Java removes a key from the buffer after it has forwarded it, so a join still sees the value from before. */
 function showValuesAfterForwarding(table) {
   let forwarded = null;
@@ -44,7 +62,7 @@ function showValuesAfterForwarding(table) {
     return {
       stores,
       open(context) {
-        const lookUp = open(context);
+        const lookUp = withoutWatchers(context, () => open(context));
         return (key) => (forwarded?.key === key ? before(forwarded.value) : lookUp(key));
       },
     };
@@ -59,6 +77,9 @@ export const differences = {
   },
   "a value that `suppress` has held back": (line, table) => {
     if (line.startsWith("suppress ")) forwardReceivedOldValues(table);
+  },
+  "both rows of a join of two tables change at once": (line, table) => {
+    if (line.startsWith("tableJoin ")) joinWithPresentRows(table);
   },
   "an uncached, stored join of two tables": (line, table, isCacheOn) => {
     const stores = isCacheOn ? /(uncached|versioned)$/ : /(uncached|versioned|named)$/;
