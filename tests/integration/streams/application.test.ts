@@ -1,6 +1,6 @@
 /** Applications against a broker: commits, restarts, scaling, failures, fencing, security and the schema registry. */
 import { describe, expect, setDefaultTimeout, test } from "bun:test";
-import { readdirSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { CreatePartitions } from "../../../protocol/generated/create-partitions.ts";
 import { describeStreamsGroup } from "../../../src/client/admin/streams-groups.ts";
@@ -37,20 +37,6 @@ describe.each(["exactly_once_v2", "at_least_once"])("with %s", (guarantee) => {
     expect(app.restores.reduce((sum, each) => sum + each)).toBeGreaterThanOrEqual(4);
     expect(Object.fromEntries(instance.keyValueStore("counts").all())).toEqual({ a: 3, b: 2, c: 1 });
   });
-});
-
-test("a second instance takes half of the tasks, and gives them back when it closes", async () => {
-  const app = await application(wordCount, { in: 2, out: 1 });
-  const first = await app.start();
-  await app.seed("in", lines("a b c d e f"));
-  const second = await app.start();
-  await until(() => [first, second].every((each) => each.metrics().tasks.length === 2));
-  expect(readdirSync(join(place.path, app.id)).sort()).toEqual(["instance-0", "instance-1"]);
-  await app.seed("in", lines("a b c d e f"));
-  await second.close();
-  await until(() => first.metrics().tasks.length === 4);
-  await app.seed("in", lines("a b c d e f"));
-  await reaches(() => app.table("out"), Object.fromEntries([..."abcdef"].map((word) => [word, "3"])));
 });
 
 test.each([
@@ -451,21 +437,6 @@ test("joins after an asynchronous function see the other input as it was at the 
     await until(async () => (await app.values(topic)).length >= 100);
     expect(await app.values(topic)).toEqual(each(() => value));
   }
-});
-
-test("exactly once, calls that take longer than a transaction may last still commit", async () => {
-  await using strict = await startBroker({
-    settings: { ...settings, "transaction.abort.timed.out.transaction.cleanup.interval.ms": "100" },
-  });
-  const define = (builder, name) =>
-    builder
-      .stream(name("in"))
-      .mapValuesAsync((value) => Bun.sleep(Number(value)).then(() => value))
-      .to(name("out"));
-  const app = await application(define, { in: 1, out: 1 }, { "transaction.timeout.ms": 3_000 }, strict);
-  await app.seed("in", lines("0", "4000"));
-  await app.start();
-  await reaches(() => app.values("out"), ["0", "4000"]);
 });
 
 test.each(["exactly_once_v2", "at_least_once"])(

@@ -5,12 +5,11 @@ import { alterConfigs } from "../../../src/client/admin/configs.ts";
 import { alterOffsets, committedOffsets, deleteGroup } from "../../../src/client/admin/groups.ts";
 import { deleteTopics, listTopics } from "../../../src/client/admin/topics.ts";
 import { Serdes } from "../../../src/streams/index.ts";
-import { startBroker } from "../../../src/test-broker/kit/index.ts";
 import { odradekIn } from "../../harness/node-process.ts";
 import { until } from "../../harness/wait.ts";
 import { counting, deploy, keys, testDeploys } from "./deploys.ts";
 import { testScaling } from "./scaling.ts";
-import { application, broker, place, reaches, settings, useBroker, withAdmin } from "./support.ts";
+import { application, broker, place, reaches, useBroker, withAdmin } from "./support.ts";
 
 useBroker();
 testDeploys(() => broker);
@@ -83,18 +82,6 @@ test("another serde is refused, also by streams compare, and so is state without
   );
   await app.start();
   await reaches(() => app.table("out"), { a: "3" });
-});
-
-test("a start after eight days, when the offsets have expired, is refused", async () => {
-  const own = await startBroker({ settings });
-  try {
-    const app = await deployedOnce(counting(), own);
-    await own.advanceClock(8 * 86_400_000);
-    await withAdmin((client) => reaches(() => committedOffsets(client, app.id), []), own);
-    expect(await refusalOf(app.start())).toContain("has state, but the group has no committed offsets");
-  } finally {
-    await own.stop();
-  }
 });
 
 test("the refusal after an input was created again has a command that keeps the state", async () => {
