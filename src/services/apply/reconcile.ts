@@ -74,7 +74,10 @@ export async function awaitResult(target: Target, declarations: Declarations, pl
     declarations[kind].filter(({ name }) => touched.has(`${kind}/${name}`));
   const changed: Declarations = {
     KafkaTopic: only("KafkaTopic"),
-    KafkaUser: only("KafkaUser"),
+    // Whether the password of NAME ends with the user CN=NAME depends on the document of NAME.
+    KafkaUser: declarations.KafkaUser.filter(({ name }) =>
+      [name, `CN=${name}`].some((each) => touched.has(`KafkaUser/${each}`)),
+    ),
     KafkaConnector: only("KafkaConnector"),
     TopicPolicy: only("TopicPolicy"),
     MaskingRule: only("MaskingRule"),

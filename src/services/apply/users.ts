@@ -45,13 +45,18 @@ export async function planUsers(
   const { byName, hasAuthorizer } = await describeUsers(client);
   const caller = callerOf(client);
   const planner = new UserPlanner(passwords, plan);
+  const names = new Set(users.map(({ name }) => name));
   for (const user of users) {
     if (!hasAuthorizer && user.spec.authorization?.acls.length) {
       plan.problems.push(
         `${user.at("authorization")}: User ${user.name} has ACLs, but the cluster has no authorizer: set authorizer.class.name.`,
       );
     }
-    await planner.declare(user, byName.get(user.name));
+    // A TLS user is CN=NAME. The password that it had as NAME ends, unless another document or --prune sees to that.
+    const { documentName } = user;
+    const isTaken = names.has(documentName) || plan.options.isPruned("KafkaUser", documentName);
+    const former = user.name === `CN=${documentName}` && !isTaken ? byName.get(documentName) : undefined;
+    await planner.declare(user, byName.get(user.name), former);
   }
   for (const [name, state] of byName) {
     if (!plan.options.isPruned("KafkaUser", name)) continue;
@@ -94,7 +99,8 @@ class UserPlanner {
     this.#plan = plan;
   }
 
-  async declare(user: User, existing: UserState | undefined): Promise<void> {
+  /** `former` is the SCRAM user whose place a TLS user takes. */
+  async declare(user: User, existing: UserState | undefined, former: UserState | undefined): Promise<void> {
     const { name, spec } = user;
     const current = existing ?? emptyUser();
     const lines: Lines = { details: [], removals: [] };
@@ -117,6 +123,10 @@ class UserPlanner {
     );
     // Kafka has no user without a credential, a quota or an ACL.
     const action = existing === undefined && lines.details.length > 0 ? "create" : "update";
+    for (const mechanism of former?.credentials.keys() ?? []) {
+      this.#oldCredentials.push({ user: user.documentName, mechanism });
+      lines.details.push(`- ${mechanism} password of ${user.documentName}`);
+    }
     this.#plan.add({ action, kind: "KafkaUser", name, details: lines.details }, lines.removals);
   }
 
@@ -174,10 +184,10 @@ class UserPlanner {
   async checkLockout(client: Client, caller: Caller, users: readonly User[], before: readonly Acl[]): Promise<void> {
     const { problems, risks } = this.#plan;
     const isOwn = (credential: Credential): boolean => isLoginOf(caller, credential);
-    const declared = users.find(({ name }) => name === caller.name);
+    const declared = users.find(({ name, documentName }) => name === caller.name || documentName === caller.name);
     if (declared !== undefined && this.#oldCredentials.some(isOwn)) {
       problems.push(
-        `${declared.at()}: The password of ${declared.name} would be deleted, but this command authenticates with it. Declare it with authentication.type: scram-sha-512.`,
+        `${declared.at()}: The password of ${caller.name} would be deleted, but this command authenticates with it. Declare it with authentication.type: scram-sha-512.`,
       );
     }
     if (this.#newCredentials.some((each) => isOwn(each) && each.password !== caller.password)) {

@@ -147,3 +147,12 @@ test("a topic with records is deleted only after a confirmation, and an internal
     ),
   });
 });
+
+test("a user that changes from SCRAM to TLS loses its password", async () => {
+  const password = "{ valueFrom: { secretKeyRef: { name: shop-app, key: password } } }";
+  await succeeds(user("mover", `{ authentication: { type: scram-sha-512, password: ${password} } }`));
+  const withTls = user("mover", "{ authentication: { type: tls-external } }");
+  expect(await succeeds(withTls)).toContain("- SCRAM-SHA-512 password of mover");
+  expect(await exported()).not.toContain("mover");
+  expect(await succeeds(withTls)).toBe("No changes.\n");
+});

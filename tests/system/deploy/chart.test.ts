@@ -45,11 +45,13 @@ async function runScript(find, action, variables, odradek) {
   const { data } = find("ConfigMap");
   writeFileSync(join(place.path, "chart.properties"), data["client.properties"]);
   writeFileSync(join(place.path, "broker-replicas"), data["broker-replicas"]);
+  writeFileSync(join(place.path, "users"), data.users ?? "");
   writeFileSync(join(place.path, "odradek"), `#!/bin/sh\n${odradek}`, { mode: 0o755 });
   const moved = (text) => text.replaceAll("/tmp/", `${place.path}/`);
   const script = moved(data["pod.sh"])
     .replaceAll("/etc/odradek/chart/client", `${place.path}/chart`)
     .replaceAll("/etc/odradek/chart/broker", `${place.path}/broker`)
+    .replaceAll("/etc/odradek/chart/users", `${place.path}/users`)
     .replaceAll("/etc/odradek/tls", `${place.path}/tls`);
   const shell = ["bash", "--posix", "-c"]; // the image's sh
   const words = Object.entries(variables).map(([name, value]) => `${name}=${moved(value)}`);
@@ -556,6 +558,30 @@ describe.skipIf(!hasHelm() || process.platform !== "linux")("the chart", () => {
     [oneAddress({ mode: "tlsRoute" }), "needs external.tlsRoute.parentRefs"],
   ])("refuses %j", async (values, message) => {
     expect(await template(values)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(message) });
+  });
+
+  test("the job before an upgrade ends the passwords of the users that the values no longer have", async () => {
+    const spec = { authentication: { type: "scram-sha-512" } };
+    const documents = [{ apiVersion: "kafka.strimzi.io/v1", kind: "KafkaUser", metadata: { name: "shop" }, spec }];
+    const sasl = (...users) => ({ secretName: "sasl", users });
+    const before = await render({ sasl: sasl("admin", "alice", "bob"), provisioning: { enabled: true, documents } });
+    const cluster = [ROOT_CA, before("ConfigMap"), before("StatefulSet", "broker")];
+    const options = { cluster, flags: ["--take-ownership"] };
+    const after = await render({ sasl: sasl("admin"), safeToStop: { beforeUpgrade: false } }, "kafka", CHART, options);
+    const [job] = after("Job", "before-upgrade").spec.template.spec.containers;
+    // Bob was added after the first install, so he has no SCRAM credential.
+    const odradek = `case "$*" in *--describe*bob) ;; *--describe*) echo "are SCRAM-SHA-512=iterations=4096" ;; *) echo "$*" ;; esac`;
+    const { stdout } = await runScript(
+      before,
+      "before-upgrade",
+      environmentOf({}, job, () => PASSWORD),
+      odradek,
+    );
+    expect(stdout.trimEnd().split("\n")).toEqual(
+      ["alice", "shop"].map(
+        (name) => `configs --alter --delete-config SCRAM-SHA-512 --entity-type users --entity-name ${name}`,
+      ),
+    );
   });
 
   test("while no broker runs, the job before an upgrade passes unless it must drain or check", async () => {

@@ -149,8 +149,26 @@ list_brokers() {
   done
 }
 
+# Deletes the SCRAM credentials of the users that the installed values have, and PASSWORD_USERS lacks.
+end_passwords() {
+  # A rollback can run the job of a chart that does not set it.
+  if [ -z "${PASSWORD_USERS+set}" ]; then return; fi
+  set -f
+  for user in $(cat /etc/odradek/chart/users); do
+    case " $PASSWORD_USERS " in *" $user "*) continue ;; esac
+    write_client_file
+    described=$(odradek configs --describe --entity-type users --entity-name "$user")
+    for mechanism in SCRAM-SHA-256 SCRAM-SHA-512; do
+      case $described in *"$mechanism="*)
+        odradek configs --alter --delete-config "$mechanism" --entity-type users --entity-name "$user" ;;
+      esac
+    done
+  done
+}
+
 before_upgrade() {
-  # An upgrade that removes no broker and checks nothing must work while the cluster is down, because it may be the fix.
+  end_passwords
+  # An upgrade that removes nothing and checks nothing must work while the cluster is down, because it may be the fix.
   if [ -z "${CHECK_SECONDS:-}" ] && [ "$(cat /etc/odradek/chart/broker-replicas)" -le "$BROKER_REPLICAS" ]; then return; fi
   write_client_file
   list_brokers

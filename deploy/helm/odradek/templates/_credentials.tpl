@@ -38,3 +38,14 @@ Each lookup is a request to the API server, so the result is kept in .Release fo
 {{- define "odradek.saslUsers" -}}
 {{ if include "odradek.generatesPasswords" . }}admin{{ else }}{{ join "," .Values.sasl.users }}{{ end }}
 {{- end }}
+
+{{/* The users to which the values give a password, separated by spaces. */}}
+{{- define "odradek.passwordUsers" -}}
+{{- $users := include "odradek.saslUsers" . | splitList "," }}
+{{- range (.Values.provisioning).documents }}
+{{- if and (eq (toString .kind) "KafkaUser") (eq (toString ((.spec).authentication).type) "scram-sha-512") }}
+{{- $users = append $users (.metadata).name }}
+{{- end }}
+{{- end }}
+{{- compact $users | uniq | sortAlpha | join " " }}
+{{- end }}

@@ -8,6 +8,8 @@ metadata:
 data:
   # The job before the next upgrade still sees this value, and so knows whether the cluster shrinks.
   broker-replicas: {{ int .Values.brokers.replicas | quote }}
+  # Likewise, it knows which users are removed.
+  users: {{ include "odradek.passwordUsers" . | quote }}
   fixed-values.json: {{ include "odradek.fixedValues" . | quote }}
   server.properties: |
     {{- include "odradek.serverProperties" . | nindent 4 }}

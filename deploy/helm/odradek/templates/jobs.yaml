@@ -5,11 +5,13 @@
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-broker" $name) }}
 {{- /* An upgrade that removes no broker and checks nothing must work while the cluster is down. */}}
 {{- $mayShrink := or (not $installed) (gt (dig "spec" "replicas" 0 $installed | int) (int $v.brokers.replicas)) }}
+{{- $users := include "odradek.passwordUsers" . }}
+{{- $changesUsers := ne $users (lookup "v1" "ConfigMap" .Release.Namespace $name | default dict | dig "data" "users" $users) }}
 {{- $checks := and $v.safeToStop.beforeUpgrade (include "odradek.isRedundant" .) }}
 {{- range $hook := list "pre-upgrade" "post-upgrade" "pre-rollback" "post-rollback" }}
 {{- $when := hasPrefix "pre" $hook | ternary "before" "after" }}
 {{- /* A rollback runs the hooks of this revision later, when the cluster may be larger. */}}
-{{- if or $mayShrink $v.safeToStop.beforeUpgrade (hasSuffix "rollback" $hook) }}
+{{- if or $mayShrink $changesUsers $v.safeToStop.beforeUpgrade (hasSuffix "rollback" $hook) }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -39,6 +41,7 @@ spec:
           env:
             {{- include "odradek.commandEnv" $ | nindent 12 }}
             - { name: BROKER_REPLICAS, value: {{ quote $v.brokers.replicas }} }
+            - { name: PASSWORD_USERS, value: {{ quote $users }} }
             - { name: CONTROLLER_IDS, value: {{ join " " $controllerIds | quote }} }
             {{- if and $checks (eq $hook "pre-upgrade") }}
             - { name: CHECK_SECONDS, value: {{ quote $v.safeToStop.beforeUpgradeSeconds }} }
