@@ -1,4 +1,5 @@
 /** Loads the configuration of a node from a properties file and overrides, for the commands that need one. */
+
 import { type Disk, DiskError } from "../../../base/ports.ts";
 import { parseConfigFile } from "../../broker/config/input/config-file.ts";
 import type { JoinedQuorum } from "../../broker/config/input/zookeeper-connect.ts";
@@ -11,6 +12,7 @@ import { parseProperties } from "../../common/files/properties.ts";
 import { type PropertiesFile, withLine } from "../../common/files/properties-file.ts";
 import { environment as processEnvironment, readStream } from "../../common/runtime/process-inputs.ts";
 import { sentenceOf } from "./failure.ts";
+import { localDefaults } from "./local-defaults.ts";
 
 const FILE_BYTES_MAX = 1 << 20;
 
@@ -85,16 +87,21 @@ export function loadSettings(source: SettingsSource, host: SettingsHost): Static
   const lines = new Map(file?.lines);
   for (const [name] of overrides) lines.delete(name);
   return inFile(file?.path, lines, () => {
-    const config = parseStatic({
-      file: file?.settings ?? null,
-      overrides,
-      workingDirectory,
-      sources: host,
-      storedNodeId: (directories) => storedNodeId(disk, directories),
-      skipsSasl,
-      isContainer: source.isContainer === true,
-      quorum: source.quorum,
-    });
+    const parse = (defaults: readonly Setting[]): StaticConfig =>
+      parseStatic({
+        file: file && new Map([...defaults, ...file.settings]),
+        overrides,
+        workingDirectory,
+        sources: host,
+        storedNodeId: (directories) => storedNodeId(disk, directories),
+        skipsSasl,
+        isContainer: source.isContainer === true,
+        quorum: source.quorum,
+      });
+    const asApache = parse([]);
+    const isPlainFile = file !== null && source.isContainer !== true;
+    const defaults = isPlainFile ? localDefaults(disk, new Map([...file.settings, ...overrides]), asApache) : [];
+    const config = defaults.length === 0 ? asApache : parse(defaults);
     checkDirectoryNames(disk, config, workingDirectory);
     const previous = { file: file?.previous ?? null, overrides: previousOverrides };
     const notes = [

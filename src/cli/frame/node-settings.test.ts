@@ -1,0 +1,43 @@
+/** The address and the directory of a node whose file names neither. */
+import { expect, test } from "bun:test";
+import { MemoryDisk } from "../../../base/testing/memory-disk.ts";
+import { bootstrapRecords } from "../../broker/metadata/bootstrap.ts";
+import { writeRecord } from "../../broker/metadata/records/serde.ts";
+import { brokerRecord } from "../../broker/metadata/testing/controller-fixture.ts";
+import { encodeEntries } from "../../broker/raft/driver/batches.ts";
+import { loadSettings, readConfigFile, settingsHost } from "./node-settings.ts";
+
+const bytes = (text) => new TextEncoder().encode(text);
+
+/** The files of a node that has advertised this host. */
+function dataIn(directory, host) {
+  const registration = brokerRecord({ id: 1 });
+  registration.value.endPoints[0].host = host;
+  const records = [...bootstrapRecords(), registration].map(writeRecord);
+  return [
+    [`${directory}/meta.properties`, bytes("version=1\nnode.id=1\ncluster.id=c\n")],
+    [`${directory}/__cluster_metadata-0/00000000000000000000.log`, encodeEntries({ records }, 0, 1, 0)],
+  ];
+}
+
+const LOCAL = ["localhost:9092", "/work/data"];
+const AS_APACHE = [":9092", "/tmp/kafka-logs"];
+
+test.each([
+  ["num.partitions=3", {}, LOCAL],
+  ["num.partitions=3", { files: dataIn("/work/data", "localhost") }, LOCAL],
+  ["port=9192", {}, ["localhost:9192", "/work/data"]],
+  ["listeners=PLAINTEXT://:9192", {}, [":9192", "/work/data"]],
+  ["log.dirs=/d", {}, ["localhost:9092", "/d"]],
+  ["log.dirs=/d", { files: dataIn("/d", "localhost") }, ["localhost:9092", "/d"]],
+  ["log.dirs=/d", { files: dataIn("/d", "kafka1") }, [":9092", "/d"]],
+  ["num.partitions=3", { files: dataIn("/tmp/kafka-logs", "localhost") }, AS_APACHE],
+  ["num.partitions=3", { isContainer: true }, AS_APACHE],
+  ["advertised.listeners=PLAINTEXT://kafka1:9092", {}, AS_APACHE],
+  ["zookeeper.connect=zk:2181", {}, AS_APACHE],
+])("a file with only %s, case %#", (text, { files = [], isContainer = false }, expected) => {
+  const host = settingsHost(MemoryDisk.holding([["/work/server.properties", bytes(text)], ...files]), "/work", {});
+  const config = loadSettings({ file: readConfigFile("/work/server.properties", host), isContainer }, host);
+  const [listener] = config.brokerListeners;
+  expect([`${listener.host}:${listener.port}`, ...config.logDirs]).toEqual(expected);
+});
