@@ -29,6 +29,16 @@ export async function sendTrustCommand(client: Client, command: TrustCommand): P
   return resultOf(reply);
 }
 
+/** The HTTP port of each member, by its id. One that does not respond is taken to have that of the node in `report`. */
+export async function httpPortsOf(client: Client, report: TrustReport): Promise<Map<number, number | undefined>> {
+  const portOf = async ({ id, state }: TrustReport["nodes"][number]): Promise<[number, number | undefined]> => {
+    const ask = async (): Promise<TrustReport> => resultOf(await client.send(id, ManageTrust, { action: "describe" }));
+    const own = state === "running" ? await ask().catch(() => report) : report;
+    return [id, own.httpPort];
+  };
+  return new Map(await Promise.all(report.nodes.map(portOf)));
+}
+
 /** Adds the further nodes of each machine whose first node is among `ids`. `known` are the ids of all brokers. */
 export async function withNodesBeside(
   client: Client,

@@ -10,7 +10,7 @@ import type { Client } from "../../../client/client.ts";
 import { formatAddress } from "../../../client/errors.ts";
 import { formatProperties, parseProperties } from "../../../common/files/properties.ts";
 import type { ScramName } from "../../../common/security/sasl/scram.ts";
-import { managesTrust, sendTrustCommand } from "../../../services/trust/client.ts";
+import { httpPortsOf, managesTrust, sendTrustCommand } from "../../../services/trust/client.ts";
 import { PRIVATE_MODE, writeWithMode } from "../../../services/trust/files.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { ToolError } from "../../frame/tool.ts";
@@ -118,9 +118,14 @@ export async function writeAround(path: string, text: string, store: () => Promi
 /** In a cluster that was made by hand, applications are taken to use the listener that this command uses. */
 export async function clientEndpoint(client: Client, context: ToolContext): Promise<ClientEndpoint> {
   if (await managesTrust(client)) {
-    const { nodes, cas, clientsUseCa, httpPort } = await sendTrustCommand(client, { action: "describe" });
-    const servers = nodes.flatMap(({ address, state }) => (state === "not registered" ? [] : address));
-    const urls = httpPort ? servers.map((each) => `https://${each.replace(/\d+$/, `${httpPort}`)}`) : [];
+    const report = await sendTrustCommand(client, { action: "describe" });
+    const { cas, clientsUseCa } = report;
+    const nodes = report.nodes.filter(({ state }) => state !== "not registered");
+    const servers = nodes.map(({ address }) => address);
+    const httpPorts = await httpPortsOf(client, report);
+    const urls = nodes.flatMap(({ id, address }) =>
+      httpPorts.get(id) ? `https://${address.replace(/\d+$/, `${httpPorts.get(id)}`)}` : [],
+    );
     const ca = clientsUseCa ? cas.join("") : null;
     return { servers, registryUrls: [...new Set(urls)], usesTls: true, hasOwnCa: clientsUseCa, ca };
   }
