@@ -3,7 +3,7 @@ import * as v from "valibot";
 import { configKey } from "../../broker/metadata/image.ts";
 import { admit, applicationSchema } from "./admission.ts";
 
-const partitions = new Map([[0, { replicas: [1, 2], isr: [], elr: [2] }]]);
+const partitions = new Map([[0, { replicas: [1, 2], isr: [], elr: [2], directories: [] }]]);
 const cluster = {
   release: "0.9.0",
   state: { clusterId: "c", lastNodeId: 7, members: [1, 3].map((id) => ({ id, host: `kafka${id}`, port: 9092 })) },
@@ -57,7 +57,7 @@ test("an application's words cannot carry other text into a log", () => {
 test("a machine's further nodes take no id, and count when it is replaced", () => {
   const decide = (replaces, nodes, fenced, isr) => {
     const brokers = new Map([...cluster.image.brokers, [1003, { fenced }]]);
-    const partitions = new Map([[0, { replicas: [1, 3, 1003], isr, elr: [] }]]);
+    const partitions = new Map([[0, { replicas: [1, 3, 1003], isr, elr: [], directories: [] }]]);
     const image = { ...cluster.image, brokers, topicsByName: new Map([["t", { name: "t", partitions }]]) };
     const machine = { release: "0.9.0", host: "new", port: 9092, data: null, hasTieredStorage: true, nodes };
     return admit({ ...cluster, image }, { replaces }, machine);
@@ -71,7 +71,7 @@ test("a machine's further nodes take no id, and count when it is replaced", () =
 
 test("a further node whose directory has survived loses nothing when the first node's is replaced", () => {
   const brokers = new Map([...cluster.image.brokers, [1003, { fenced: true, directories: ["old"] }]]);
-  const partitions = new Map([[0, { replicas: [1003], isr: [], elr: [1003] }]]);
+  const partitions = new Map([[0, { replicas: [1003], isr: [], elr: [1003], directories: [] }]]);
   const image = { ...cluster.image, brokers, topicsByName: new Map([["t", { name: "t", partitions }]]) };
   brokers.set(3, { fenced: true, directories: ["first"] });
   const machine = { release: "0.9.0", host: "new", port: 9092, data: null, hasTieredStorage: true, nodes: 2 };
@@ -80,3 +80,18 @@ test("a further node whose directory has survived loses nothing when the first n
   expect(decide(["old"])).toBe(3);
   expect(() => decide(["formatted again"])).toThrow("only complete copy");
 });
+
+test.each([[["old"]], [[]]])(
+  "a further node without its directory is refused like the first; registered: %j",
+  (directories) => {
+    const brokers = new Map([...cluster.image.brokers, [1003, { fenced: true, directories }]]);
+    const partitions = new Map([[0, { replicas: [1003], isr: [], elr: [1003], directories: ["old"] }]]);
+    const image = { ...cluster.image, brokers, topicsByName: new Map([["t", { name: "t", partitions }]]) };
+    const data = { clusterId: "c", nodeId: 3 };
+    const machine = { release: "0.9.0", host: "new", port: 9092, data, hasTieredStorage: true, nodes: 2 };
+    const decide = (furtherDirectories) =>
+      admit({ ...cluster, image }, { replaces: 3 }, { ...machine, furtherDirectories });
+    expect(decide(["old"])).toBe(3);
+    expect(() => decide([])).toThrow("Node 1003 has the only complete copy");
+  },
+);

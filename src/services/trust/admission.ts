@@ -1,5 +1,7 @@
 /** Decides whether a machine with a valid token may join, and under which id. */
+
 import * as v from "valibot";
+import { isReserved } from "../../broker/metadata/controller/brokers.ts";
 import type { MetadataImage } from "../../broker/metadata/image.ts";
 import { hasTieredTopics } from "../../broker/metadata/state-topics.ts";
 import { idsOfMember, indexBeside } from "../../common/config/machines.ts";
@@ -69,11 +71,12 @@ export function admit(
     throw refusal(`Node ${replaces} is running, so it cannot be replaced. Stop it first.`);
   const needed = (indexBeside(replaces, nodesOfMember(image, replaces).at(-1) as number) as number) + 1;
   if (nodes < needed) throw refusal(`The machine of node ${replaces} has ${needed} nodes. Give --nodes ${needed}.`);
-  const lost = acceptsDataLoss ? [] : topicsOnlyOn(image, nodesWithoutData(image, replaces, application));
+  const emptyNodes = nodesWithoutData(image, replaces, application);
+  const lost = acceptsDataLoss ? [] : topicsOnlyOn(image, emptyNodes);
   if (lost.length > 0) {
     const more = lost.length > TOPICS_NAMED ? ` and ${lost.length - TOPICS_NAMED} more topics` : "";
     throw refusal(
-      `Node ${replaces} has the only complete copy of partitions of ${lost.slice(0, TOPICS_NAMED).join(", ")}${more}. ` +
+      `Node ${emptyNodes[0]} has the only complete copy of partitions of ${lost.slice(0, TOPICS_NAMED).join(", ")}${more}. ` +
         "If its disk has survived, join with that data directory. To give those records up, make a token with " +
         `odradek invite --replace ${replaces} --accept-data-loss.`,
     );
@@ -81,12 +84,24 @@ export function admit(
   return replaces;
 }
 
-/** Those of a member's nodes whose data the machine lacks. If it has the first node's, `join` checks the others. */
+/** The node's log directories. One that has gone offline is no longer registered, but its replicas still name it. */
+export function directoriesOfNode({ brokers, topicsByName }: MetadataImage, id: number): string[] {
+  const found = new Set(brokers.get(id)?.directories);
+  for (const { partitions } of topicsByName.values()) {
+    for (const { replicas, directories } of partitions.values()) {
+      const directory = directories[replicas.indexOf(id)];
+      if (directory !== undefined && !isReserved(directory)) found.add(directory);
+    }
+  }
+  return [...found];
+}
+
+/** Those of a member's nodes whose data the machine lacks. */
 export function nodesWithoutData(image: MetadataImage, id: number, application: JoinApplication): number[] {
   const { data, furtherDirectories = [] } = application;
   const hasSurvived = (node: number): boolean =>
-    furtherDirectories.some((directory) => image.brokers.get(node)?.directories.includes(directory));
-  return data === null ? nodesOfMember(image, id).filter((node) => !hasSurvived(node)) : [];
+    node === id ? data !== null : directoriesOfNode(image, node).some((each) => furtherDirectories.includes(each));
+  return nodesOfMember(image, id).filter((node) => !hasSurvived(node));
 }
 
 const replacingHint = (id: number): string => `To take its place, make a token with odradek invite --replace ${id}.`;

@@ -8,7 +8,14 @@ import type { Reply } from "../../../protocol/own/messages/json-reply.ts";
 import { failedLogin, OK } from "../../common/audit/event.ts";
 import { FailedLogins } from "../../common/security/failed-logins.ts";
 import type { TrustParts } from "./administration.ts";
-import { admit, applicationSchema, isRunning, type JoinApplication, nodesWithoutData } from "./admission.ts";
+import {
+  admit,
+  applicationSchema,
+  directoriesOfNode,
+  isRunning,
+  type JoinApplication,
+  nodesWithoutData,
+} from "./admission.ts";
 import { INVALID_TOKEN, invitationFor, memberWith, withMember } from "./changes.ts";
 import { changeTrust, committedState } from "./committed.ts";
 import { exchangeLine, JsonLine, tlsAs } from "./exchange.ts";
@@ -178,11 +185,10 @@ class JoinServer {
       if (open === undefined && memberWith(state, certificate) !== undefined) return state; // a response was lost
       if (open === undefined) throw refusal(INVALID_TOKEN);
       const id = admit({ state, image: services.image(), release: this.#release }, open, application);
-      const givesUpData = open.acceptsDataLoss && application.data === null;
       const image = services.image();
       const lostNodes = nodesWithoutData(image, id, application);
-      const lostDirectories = lostNodes.flatMap((each) => image.brokers.get(each)?.directories ?? []);
-      const lost = givesUpData ? { lostDirectories } : {};
+      const lostDirectories = lostNodes.flatMap((each) => directoriesOfNode(image, each));
+      const lost = open.acceptsDataLoss && lostDirectories.length > 0 ? { lostDirectories } : {};
       return withMember(state, open, { id, host, port, certificate, ...lost }, local.identity);
     }).catch((failure) => {
       // After anything but a refusal, the change may have been committed.

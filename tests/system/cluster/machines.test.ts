@@ -1,6 +1,6 @@
 /** Several nodes on each machine of a cluster of `odradek init`, under load. The tests build on each other. */
 import { afterAll, expect, test } from "bun:test";
-import { appendFileSync, existsSync, rmSync } from "node:fs";
+import { appendFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { Kafka, logLevel } from "kafkajs";
 import { readClientFile } from "../../../src/streams/client-file.ts";
 import { folder, temporary } from "../../harness/place.ts";
@@ -21,6 +21,10 @@ const statesIn = ({ nodes = [] }) => nodes.map(({ id, state }) => `${id} ${state
 const untilStatus = (holds) => until(status, { holds, intervalMs: 500, timeoutMs: 120_000 });
 const untilRedundant = (...ids) =>
   untilStatus((each) => each.survivesAnyNode && statesIn(each) === ids.map((id) => `${id} up`).join(", "));
+
+function registryOf({ propertiesFile }) {
+  return `https://${/^odradek.http.listener=(.*)/m.exec(readFileSync(propertiesFile, "utf8"))[1]}`;
+}
 
 async function replicasOf(topic) {
   const described = await first.output(`topics --describe --topic ${topic}`);
@@ -91,6 +95,12 @@ test("three machines have three votes, and a new topic stays in lanes", async ()
   await progress();
 });
 
+test("a new user gets each machine's registry, whatever its port", async () => {
+  await first.output(`users add viewer --preset viewer --output ${path}/viewer.properties`);
+  const urls = readFileSync(`${path}/viewer.properties`, "utf8").match(/https:\/\/[\d.]+:\d+/g);
+  expect(new Set(urls)).toEqual(new Set([first, second, third].map(registryOf)));
+});
+
 test("one of three machines cannot be drained", async () => {
   expect((await first.run("brokers drain 3")).stderr).toContain("two would share a machine");
 });
@@ -98,6 +108,17 @@ test("one of three machines cannot be drained", async () => {
 test("the number of nodes takes an interrupted removal back", async () => {
   await first.output("brokers drain 1003 --wait");
   appendFileSync(third.propertiesFile, "odradek.nodes=1\n");
+  await third.changeNodes(2);
+  await untilRedundant(1, 2, 3, 1001, 1002, 1003);
+  expect((await replicasOf("later")).flat()).toContain(1003);
+});
+
+test("a node returns with its share if the machine was restarted after an interrupted removal", async () => {
+  await first.output("brokers drain 1003 --wait");
+  const settings = readFileSync(third.propertiesFile, "utf8");
+  writeFileSync(third.propertiesFile, settings.replace(/^odradek\.nodes=.*/gm, "odradek.nodes=1"));
+  await third.stop();
+  await third.start();
   await third.changeNodes(2);
   await untilRedundant(1, 2, 3, 1001, 1002, 1003);
   expect((await replicasOf("later")).flat()).toContain(1003);
@@ -134,14 +155,21 @@ test("a lost machine is replaced with all its nodes, and no other may stop meanw
   await progress();
 });
 
-test("a machine that moves without a further node's directory joins only once that is given up", async () => {
+test("a machine that lacks a further node's directory joins only once the only copies there are given up", async () => {
+  await first.output("topics --create --topic given-up --replica-assignment 1003");
+  await first.output("produce given-up", "lost\n");
   await third.stop();
-  for (const lost of [third.configDir, `${third.home}/data-2`]) rmSync(lost, { recursive: true });
-  const line = `join ${await invite(" --replace 3")} --nodes 2 ${await third.newAddress(2)}`;
-  const { exitCode, stderr } = await third.run(line);
-  expect([exitCode, stderr]).toEqual([1, expect.stringMatching(/Node 1003 .* not in \S+data-2\./)]);
-  await third.output(`${line} ${/--override odradek.lost.directory.ids=[\w-]+/.exec(stderr)[0]}`);
+  rmSync(`${third.home}/data-2`, { recursive: true });
+  const flags = `--nodes 2 ${await third.newAddress(2)}`;
+  const line = `join ${await invite(" --replace 3")} ${flags}`;
+  expect(await third.run(line)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("data-2 is empty") });
+  rmSync(third.configDir, { recursive: true });
+  expect((await third.run(line)).stderr).toContain("Node 1003 has the only complete copy of partitions of given-up.");
+  await third.output(`join ${await invite(" --replace 3 --accept-data-loss")} ${flags}`);
   await third.start();
+  await first.output("produce given-up", "new\n");
+  expect(await first.output("consume given-up --exit")).toBe("new\n");
+  await first.output("topics --delete --topic given-up");
   await untilRedundant(1, 2, 3, 1001, 1002, 1003);
   await progress();
 });

@@ -12,6 +12,7 @@ import { LocalTrust, readIdentity, readState } from "../../../services/trust/loc
 import type { TrustMember } from "../../../services/trust/state.ts";
 import { type JoinToken, parseToken } from "../../../services/trust/token.ts";
 import type { ToolContext } from "../../frame/context.ts";
+import { directoryAt, indexesOf, nodeCountOf } from "../../frame/machine-nodes.ts";
 import { CommandFailed, type Tool, ToolError, tool } from "../../frame/tool.ts";
 import { readingFiles, readNodeSettings, whileDirectoriesLocked } from "../controllers/node-files.ts";
 import { checkSettingsAndFiles, dataIn, whileListening } from "./checks.ts";
@@ -60,11 +61,13 @@ const startAfresh = ({ configDir }: NodeLayout): string =>
 
 /** A repeated command must not report success for a node that cannot run, or is of another cluster. */
 async function checkFinished(context: ToolContext, layout: NodeLayout, cluster: JoinClient, local: LocalTrust) {
-  const { metadataLogDir, nodeId } = readNodeSettings(context, layout.propertiesFile);
-  const setUpAs = `This machine is set up as node ${nodeId} of cluster ${local.state.clusterId}`;
-  if (dataIn(context, metadataLogDir) === null) {
+  const config = readNodeSettings(context, layout.propertiesFile);
+  const setUpAs = `This machine is set up as node ${config.nodeId} of cluster ${local.state.clusterId}`;
+  const directories = indexesOf(nodeCountOf(config)).map((index) => directoryAt(config.metadataLogDir, index));
+  const empty = directories.find((path) => dataIn(context, path) === null);
+  if (empty !== undefined) {
     const remedy = `If its disk is not mounted, mount it. ${startAfresh(layout)}`;
-    throw new CommandFailed(`${setUpAs}, but ${metadataLogDir} is empty. ${remedy}`);
+    throw new CommandFailed(`${setUpAs}, but ${empty} is empty. ${remedy}`);
   }
   if ((await cluster.stateFor(local.identity)) === null) {
     throw new CommandFailed(`${setUpAs}, and the token's nodes are down or reject its key. ${startAfresh(layout)}`);
@@ -78,7 +81,7 @@ async function setUp(context: ToolContext, layout: NodeLayout, cluster: JoinClie
     const found = dataIn(context, dataDir);
     if (found !== null) {
       const { image } = readingFiles(() => readStoredMetadata(context.io.ports.disk, dataDir));
-      checkDisksKept(context, layout, { nodeId: found.nodeId, directory: dataDir, image });
+      checkDisksKept(context, layout, { nodeId: found.nodeId, directory: dataDir, image, isReplacement: true });
     }
     const data = found && { clusterId: found.clusterId, nodeId: found.nodeId };
     const [release, { nodes }] = [context.io.version, layout];

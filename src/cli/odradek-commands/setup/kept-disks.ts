@@ -17,6 +17,8 @@ interface StoredNode {
   /** Where its metadata is now. `init` may yet copy that to the data directory. */
   readonly directory: string;
   readonly image: MetadataImage;
+  /** The cluster decides on a further node that has no data, as it does on a first one. */
+  readonly isReplacement?: boolean;
 }
 
 const directoryIdIn = ({ io }: ToolContext, path: string): string | null =>
@@ -32,11 +34,12 @@ export function furtherDirectoryIds(context: ToolContext, { nodes, dataDir }: No
 export function checkDisksKept(
   context: ToolContext,
   layout: NodeLayout,
-  { nodeId, directory, image }: StoredNode,
+  { nodeId, directory, image, isReplacement }: StoredNode,
 ): void {
   const lost = lostDirectoryIds(new Map(layout.overrides).get(LOST_DIRECTORIES_SETTING) ?? "");
   const missingAt = (index: number, paths: readonly string[]): string[] => {
     const registered = image.brokers.get(nodeIdAt(nodeId, index))?.directories ?? [];
+    if (isReplacement && directoryIdIn(context, paths[0] as string) === null) return [];
     // The first node's only directory is the one that has been read.
     if (index === 0 && registered.length < 2) return [];
     const named = paths.map((path) => directoryIdIn(context, path));

@@ -77,9 +77,9 @@ async function changeNodes(change: NodeChange): Promise<void> {
   const { execution, context, config, count, file } = change;
   const wanted = indexesOf(count).map((index) => nodeIdAt(config.nodeId, index));
   const brokers = await execution.access.brokers();
-  const host = brokers.find(({ id }) => id === config.nodeId)?.host;
+  const machine = brokers.find(({ id }) => id === config.nodeId)?.machine;
   const own = brokers.filter(({ id }) => indexBeside(config.nodeId, id) !== null);
-  const foreign = own.find((each) => each.host !== host);
+  const foreign = own.find((each) => each.machine !== machine);
   if (foreign !== undefined) throw new Rejected(`Broker ${foreign.id} at ${foreign.host} has an id of this machine.`);
   const surplus = own.flatMap(({ id }) => (wanted.includes(id) ? [] : id)).sort((a, b) => a - b);
   const areLive = (all: typeof brokers): boolean =>
@@ -106,6 +106,7 @@ async function changeNodes(change: NodeChange): Promise<void> {
   const isFinal = (isUp: boolean): boolean => isUp || clock.ticksMs() > endMs;
   if (!(await poll(execution, true, async () => areLive(await execution.access.brokers()), isFinal)))
     throw new Rejected("Not all nodes run yet. See odradek status, and this machine's log.");
+  await undrain(change, wanted); // those that were stopped before
   if (count > before) context.print("The balancer gives the new nodes their share of the partitions after a minute.");
 }
 
