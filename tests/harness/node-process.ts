@@ -25,17 +25,23 @@ export async function programOutputIn(program: string, cwd: string, args: readon
 }
 
 /** For a command that the test signals. */
-export function spawnOdradek(cwd: string, args: readonly string[]): Bun.Subprocess<"ignore", "pipe", "pipe"> {
+export function spawnOdradek(
+  cwd: string,
+  args: readonly string[],
+  program = sources,
+): Bun.Subprocess<"ignore", "pipe", "pipe"> {
   const env = { ...process.env, ...environmentOf(cwd) };
-  return Bun.spawn([...commandOf(sources), ...args], { cwd, env, stdout: "pipe", stderr: "pipe" });
+  return Bun.spawn([...commandOf(program), ...args], { cwd, env, stdout: "pipe", stderr: "pipe" });
 }
 
 export class NodeProcess {
   output = "";
   readonly #child: Bun.Subprocess<"ignore", "pipe", "pipe">;
 
-  constructor(cwd: string, ...args: string[]) {
-    this.#child = spawnOdradek(cwd, ["start", ...args]);
+  /** `place` is its directory, and perhaps an earlier release from `checkOut`. */
+  constructor(place: string | { cwd: string; program: string | undefined }, ...args: string[]) {
+    const { cwd, program } = typeof place === "string" ? { cwd: place, program: sources } : place;
+    this.#child = spawnOdradek(cwd, ["start", ...args], program);
     for (const stream of [this.#child.stdout, this.#child.stderr]) void this.#follow(stream);
   }
 

@@ -13,6 +13,7 @@ export const RELEASE_0_8 = "150e305e";
 export const RELEASE_0_9 = "a9877052";
 export const RELEASE_1_0_RC_1 = "ec51e563";
 export const RELEASE_1_0_RC_2 = "fff25f0f";
+export const RELEASE_1_0_RC_3 = "0b35afb1f";
 
 type Release = [version: string, commit: string];
 
