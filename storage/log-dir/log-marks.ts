@@ -2,11 +2,12 @@
  * The marks of a log directory: which logs have had records in it. They are in one file beside the partitions'
  * directories, so startup can tell a log that is lost from one that was never written (docs/internals/storage.md).
  *
- * Each line has a topic id and a log's name. New marks are appended together, and the file is replaced after a removal.
- * A malformed line is ignored: the logs that startup finds are marked again.
+ * Each line has a topic id, a log's name and a checksum. New marks are appended together, and the file is replaced
+ * after a removal. An invalid line is ignored: the logs that startup finds are marked again.
  */
 import { NameMap } from "../../base/name-map.ts";
 import type { Disk } from "../../base/ports.ts";
+import { crc32c } from "../../protocol/records/crc32c.ts";
 import { putFile, readText } from "../files/checkpoint.ts";
 import { LOG_MARKS_FILE } from "../files/own-files.ts";
 import type { FilePool } from "../segment/file-pool.ts";
@@ -14,6 +15,21 @@ import type { FilePool } from "../segment/file-pool.ts";
 /** The only line of a directory that has not been compared with the metadata since it was formatted. */
 const NEW = "new";
 const utf8 = new TextEncoder();
+
+const lineOf = (name: string, topicId: string): string =>
+  `${topicId} ${name} ${crc32c(utf8.encode(`${topicId} ${name}`)).toString(16)}\n`;
+
+/** The valid lines by log name, and whether the text has no others. */
+export function parseMarks(text: string): { readonly lines: NameMap<string>; readonly isValid: boolean } {
+  const lines = new NameMap<string>();
+  let length = 0;
+  for (const [line, topicId = "", name = ""] of text.matchAll(/^([\w-]{22}) (\S+) \S+\n/gm)) {
+    if (line !== lineOf(name, topicId)) continue;
+    lines.set(name, line);
+    length += line.length;
+  }
+  return { lines, isValid: length === text.length || text === NEW };
+}
 
 export interface LogMarksHost {
   readonly disk: Disk;
@@ -28,7 +44,7 @@ export class LogMarks {
   isNew = false;
   private readonly host: LogMarksHost;
   /** By log name. */
-  private readonly topicIds = new NameMap<string>();
+  private lines = new NameMap<string>();
   /** The lines that no write has taken yet. Null if the whole file must be replaced. */
   private unwritten: string | null = "";
   private running: Promise<void> | null = null;
@@ -42,30 +58,29 @@ export class LogMarks {
   load({ hasLogs, hasCheckpoints }: { readonly hasLogs: boolean; readonly hasCheckpoints: boolean }): void {
     const text = readText(this.host.disk, `${this.host.path}/${LOG_MARKS_FILE}`);
     this.isNew = !hasLogs && (text === null ? !hasCheckpoints : text === NEW);
-    for (const [, topicId, name] of text?.matchAll(/^([\w-]{22}) (\S+)\n/gm) ?? []) {
-      this.topicIds.set(name as string, topicId as string);
-    }
+    this.lines = parseMarks(text ?? "").lines;
     if (text !== this.text()) this.unwritten = null;
   }
 
   has(name: string, topicId: string): boolean {
-    return this.topicIds.get(name) === topicId;
+    return this.lines.get(name)?.startsWith(topicId) === true;
   }
 
   /** Durable with the next `save`. */
   add(name: string, topicId: string | null): void {
     if (topicId === null || this.has(name, topicId)) return;
-    this.topicIds.set(name, topicId);
+    const line = lineOf(name, topicId);
+    this.lines.set(name, line);
     if (this.isNew) this.adopt([]);
-    if (this.unwritten !== null) this.unwritten += `${topicId} ${name}\n`;
+    if (this.unwritten !== null) this.unwritten += line;
   }
 
   remove(name: string): void {
-    if (this.topicIds.delete(name)) this.unwritten = null;
+    if (this.lines.delete(name)) this.unwritten = null;
   }
 
   names(): string[] {
-    return [...this.topicIds.keys()];
+    return [...this.lines.keys()];
   }
 
   /** Marks logs that the directory must have had, and ends `isNew`. */
@@ -89,7 +104,7 @@ export class LogMarks {
   }
 
   private text(): string {
-    return this.isNew ? NEW : Array.from(this.topicIds, ([name, topicId]) => `${topicId} ${name}\n`).join("");
+    return this.isNew ? NEW : [...this.lines.values()].join("");
   }
 
   private async write(): Promise<void> {

@@ -5,7 +5,9 @@
 import { type Clock, type Disk, DiskError } from "../../../../base/ports.ts";
 import { sleep } from "../../../../base/sleep.ts";
 import { readText } from "../../../../storage/files/checkpoint.ts";
+import { LOG_MARKS_FILE } from "../../../../storage/files/own-files.ts";
 import { readCleanShutdown } from "../../../../storage/log-dir/clean-shutdown.ts";
+import { parseMarks } from "../../../../storage/log-dir/log-marks.ts";
 import { usedByAnother, verifyCheckpoints, verifyPartitions } from "../../../../storage/verify/directory.ts";
 import { type VerifyCounts, VerifyReport } from "../../../../storage/verify/report.ts";
 import { logDirectoriesIn } from "../../../broker/identity/data-location.ts";
@@ -76,6 +78,7 @@ export async function verifyDirectory(
   const report = new VerifyReport(barOver(bytesIn(disk, path), parts));
   const known = await verifyOne(path, { disk, report, breathe });
   verifyIdentity(disk, path, report, known);
+  verifyMarks(disk, path, report);
   parts.terminal?.printError(parts.columns === null ? "" : "\r\x1b[K");
   return report;
 }
@@ -91,6 +94,13 @@ async function verifyOne(path: string, { disk, report, breathe }: Reading): Prom
   const knowledge = await verifyMetadata({ disk, report, path, checkpoints, breathe });
   await verifyPartitions({ disk, report, path, knowledge, skipTopic: METADATA_TOPIC, breathe }, checkpoints);
   return knowledge;
+}
+
+/** A crash may tear the last write of the marks. */
+function verifyMarks(disk: Disk, path: string, report: VerifyReport): void {
+  const file = `${path}/${LOG_MARKS_FILE}`;
+  if (parseMarks(readText(disk, file) ?? "").isValid || !readCleanShutdown(disk, path).clean) return;
+  report.damage(file, "a line is corrupt; the next startup writes the file again");
 }
 
 /** The metadata knows this node and its directories by their ids. */
