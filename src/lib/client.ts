@@ -5,6 +5,5 @@ export * from "../client/api/index.ts";
 export { Decimal, type DecimalInput, type DecimalRounding } from "../common/numbers/decimal-number.ts";
 export { type ClientFile, readClientFile } from "../streams/client-file.ts";
 export type { RegistrySerdeOptions } from "../streams/registry-serde.ts";
-export type { Serde } from "../streams/serdes.ts";
-export { Serdes } from "./renewable-serdes.ts";
+export { type Serde, Serdes } from "../streams/serdes.ts";
 export { type EncodedMessage, type TypedMessage, type TypedTopic, typedTopic } from "./typed-topic.ts";

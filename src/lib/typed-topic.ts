@@ -1,6 +1,7 @@
 /** A topic with the serdes of its keys and values, which are those of `odradek/streams`. */
 import type { Message } from "../client/api/types/producer.ts";
 import { type Encoding, encodings, watchTopic } from "../client/typed-encodings.ts";
+import { hooksOf } from "../streams/serde-hooks.ts";
 import {
   deserialize,
   loadRecord,
@@ -10,7 +11,9 @@ import {
   serialize,
   stringSerde,
 } from "../streams/serdes.ts";
-import { isRenewable, renewed } from "./renewable-serdes.ts";
+
+const isRenewable = <T>(serde: Serde<T>): boolean => hooksOf(serde).renew !== undefined;
+const renewed = <T>(serde: Serde<T>): Serde<T> => hooksOf(serde).renew?.() ?? serde;
 
 /** A message to send, with a key and a value that are not yet encoded. */
 export type TypedMessage<Key, Value> = Omit<Message, "key" | "value"> & {

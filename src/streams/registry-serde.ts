@@ -93,6 +93,7 @@ export class RegistrySerde<T> implements Serde<T> {
     withHooks<T>(this, {
       join: (peers) => this.#join(peers),
       forKeys: () => this.#forKeys(),
+      renew: () => new RegistrySerde(options),
       encodings: (value, topic) => this.#encodings(value, topic),
     });
   }

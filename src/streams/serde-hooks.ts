@@ -18,6 +18,8 @@ export interface SerdeHooks<T> {
   stableSchemaId?(topic: string): number;
   /** The other bytes that it may have written for this value, at other times. */
   encodings?(value: T, topic: string): Iterable<Uint8Array>;
+  /** Of a serde that remembers a registry's schema ids: a new one that knows none. */
+  renew?(): Serde<T>;
   /** Of a stand-in for a default serde: the serde that it stands for. */
   readonly actual?: Serde<T>;
   /** Of a serde of windowed keys: that of the key without its window. */
