@@ -1,16 +1,18 @@
 /**
  * The public share consumer against a model of a queue: every job that is sent after the first `run` is done, unless its
  * handler rejects it. Only faults may use up a job's deliveries, and the broker then logs that. A failed job waits
- * before its next attempt, and without a fault no job is done twice. `MODEL_TRACE=1` prints the events of a run.
+ * before its next attempt, and without a fault no job is done twice. A job that always fails is given up at the limit
+ * that the user has written, and never without one. `MODEL_TRACE=1` prints the events of a run.
  */
 import { expect } from "bun:test";
 import { modelTest, stepsOf } from "../../../base/testing/model.ts";
+import { alterConfigs } from "../../client/admin/configs.ts";
 import { ClientCluster } from "./client-cluster.ts";
 import { isolate, kill } from "./processes.ts";
 
 const DELIVERIES_MAX = 5;
 const PARTITIONS = 3;
-const durationsMs = { quick: 0, failsTwice: 0, poison: 0, slow: 1_500, long: 35_000 };
+const durationsMs = { quick: 0, failsTwice: 0, poison: 0, doomed: 0, slow: 1_500, long: 35_000 };
 /** The default `retry` option, with its lowest jitter. */
 const delayMsMin = (deliveryCount) => 0.8 * 300 * 2 ** (deliveryCount - 1);
 
@@ -47,6 +49,7 @@ class Queue {
     const { world, problems } = this;
     const name = JSON.stringify({ ...job, deliveryCount, nowMs: world.nowMs });
     if (deliveryCount > ++job.attempts + job.faults) problems.push(`lost a delivery: ${name}`);
+    if (deliveryCount > (this.setup.limit ?? Infinity)) problems.push(`beyond the limit: ${name}`);
     if (job.isDone && this.faultCount === 0) problems.push(`done twice: ${name}`);
     if (world.nowMs < job.dueMs && job.failedMs > this.disturbedUntilMs) problems.push(`did not wait: ${name}`);
     if (durationsMs[job.kind] > 0) await world.sleep(durationsMs[job.kind]);
@@ -57,6 +60,7 @@ class Queue {
     }
     if (
       job.kind === "poison" ||
+      job.kind === "doomed" ||
       (job.kind === "failsTwice" && job.attempts <= 2) ||
       world.nowMs < this.databaseBackMs
     ) {
@@ -127,7 +131,10 @@ class Queue {
 
   async finish() {
     await this.join();
-    const open = () => this.jobs.filter((job) => !job.isDone && !job.isRejected && !this.isGivenUp(job));
+    const { limit } = this.setup;
+    const isRetriedForEver = (job) => job.kind === "doomed" && limit === null && job.attempts > DELIVERIES_MAX + 1;
+    const open = () =>
+      this.jobs.filter((job) => !job.isDone && !job.isRejected && !this.isGivenUp(job) && !isRetriedForEver(job));
     for (let left = open().length; left > 0; left = open().length)
       await this.cluster.until(
         "every job is done or given up",
@@ -136,7 +143,9 @@ class Queue {
       );
     for (const job of this.jobs.filter(({ isDone }) => !isDone)) {
       if (job.isRejected) this.count("rejected");
-      else if (job.faults < DELIVERIES_MAX) this.problems.push(`given up: ${JSON.stringify(job)}`);
+      else if (!this.isGivenUp(job)) this.count("retried without a limit");
+      else if (job.attempts + job.faults >= (limit ?? Infinity)) this.count("given up at the limit");
+      else if (limit !== null || job.faults < DELIVERIES_MAX) this.problems.push(`given up: ${JSON.stringify(job)}`);
     }
     expect(this.problems.slice(0, 3)).toEqual([]);
   }
@@ -151,11 +160,12 @@ const model = {
         [1.5, "long"],
         [5, "failsTwice"],
         [2, "poison"],
+        [1, "doomed"],
       ]);
     const ms = () => dice.pick([300, 3_000, 13_000]);
     const faultWeight = dice.pick([0, 2]);
     return {
-      setup: { size: dice.pick([1, 1, 3]), concurrency: dice.pick([1, 1, 4]) },
+      setup: { size: dice.pick([1, 1, 3]), concurrency: dice.pick([1, 1, 4]), limit: dice.pick([null, null, 3]) },
       steps: stepsOf(dice, 20, [
         [
           16,
@@ -185,6 +195,8 @@ const model = {
         const queue = new Queue(cluster, setup, count);
         const topics = [{ topic: "t", numPartitions: PARTITIONS, replicationFactor: size }];
         await cluster.process().kafka.admin().createTopics({ topics });
+        if (setup.limit !== null)
+          await alterConfigs(cluster.site.client, "group", "jobs", [["share.delivery.count.limit", `${setup.limit}`]]);
         await queue.producer.connect();
         await queue.join();
         for (const step of steps) await queue[step.kind](step);
@@ -197,5 +209,12 @@ const model = {
 modelTest("every job is done, or rejected by its handler", model, {
   seeds: 6,
   longSeeds: 40,
-  mustReach: ["long done", "failsTwice done", "rejected", "no worker"],
+  mustReach: [
+    "long done",
+    "failsTwice done",
+    "rejected",
+    "no worker",
+    "retried without a limit",
+    "given up at the limit",
+  ],
 });
