@@ -24,6 +24,16 @@ export class UnavailableError extends StreamsError {
 /** A key is in another partition than its state or the records that it joins. */
 export class MisplacedKeyError extends StreamsError {}
 
+/** A record needs a window that the task's store has lost. Another instance may have it. */
+export class LostWindowsError extends StreamsError {
+  readonly taskId: string;
+
+  constructor(taskId: string, message: string) {
+    super(message);
+    this.taskId = taskId;
+  }
+}
+
 /** Where an input record is in Kafka. */
 export interface RecordPosition {
   /** The topic that the record was read from. */

@@ -172,6 +172,10 @@ export class StreamsHistory {
     return places.length > 0 ? places : [0];
   }
 
+  async #restartAll(): Promise<void> {
+    for (const place of await this.#closeAll()) this.#start(place);
+  }
+
   async #stopFor({ days, isKilled, losesFiles, meanwhile }: Step & { kind: "longStop" }): Promise<void> {
     const places = [...this.#instances.keys()];
     if (isKilled) for (const place of places) this.#kill(place, false);
@@ -231,7 +235,8 @@ export class StreamsHistory {
     if (says(/has lost windows/, /retention\.ms/, /streams-application-reset/)) {
       if (!facts.expiredChangelogs || !facts.movedTasks) world.fail("windows are lost only with their files", message);
       this.#count("a refusal for lost windows");
-      return this.#reset();
+      // A supervisor starts the instances again before an operator comes.
+      return this.#remedies % 2 === 1 ? this.#restartAll() : this.#reset();
     }
     if (facts.addedPartitions && says(/partitions were added/, /odradek replay .* --keep-timestamps/, /reset/)) {
       this.#count("a refusal for added partitions");
@@ -242,8 +247,7 @@ export class StreamsHistory {
     if (facts.outlastsSession && this.#isSlow && says(/session timeout/, /mapValuesAsync/)) {
       this.#count("a refusal for a slow function");
       this.#isSlow = false;
-      for (const place of await this.#closeAll()) this.#start(place);
-      return;
+      return this.#restartAll();
     }
     world.fail("a stop names its true cause", message);
   }

@@ -33,7 +33,7 @@ function scenario(define, topics, script, brokerSettings = {}) {
       write: (topic, keys, timeMs = cluster.nowMs, value = "v") =>
         cluster.produce(keys.map((key) => ({ topic, key, value, timeMs }))),
       /** Resolves when the instance has processed all input, or has stopped. */
-      async run({ files = usual, settings } = {}) {
+      async run({ files = usual, settings, waits = true } = {}) {
         const instance = new SimInstance({ site, number: ++number, files, settings, build });
         instance.settle = () =>
           cluster.until(
@@ -42,7 +42,7 @@ function scenario(define, topics, script, brokerSettings = {}) {
               instance.failure !== null ||
               (instance.app.state === "RUNNING" && (await cluster.hasProcessed(Object.keys(topics)))),
           );
-        await instance.settle();
+        if (waits) await instance.settle();
         return instance;
       },
     });
@@ -110,6 +110,61 @@ test(
       await app.cluster.resetApplication(["in"]);
       await app.run({ files });
       expect((await app.values()).at(-1)).toBe("110");
+    }),
+  TIMEOUT_MS,
+);
+
+test.each([
+  ["streams", 60_000],
+  ["classic", 60_000],
+  ["streams", 0],
+])(
+  "the instances of a %s group, which each have the only copy of their windows, go on if they start %d ms apart",
+  (protocol, apartMs) =>
+    scenario(hourlyCount(), { in: 6 }, async ({ cluster, run, write, values, newFiles }) => {
+      const timeMs = cluster.nowMs;
+      const settings = { "group.protocol": protocol };
+      const directories = [newFiles(), newFiles(), newFiles()];
+      const startAll = async (delayMs) => {
+        const instances = [];
+        for (const files of directories) {
+          instances.push(await run({ files, settings, waits: false }));
+          await cluster.world.sleep(delayMs);
+        }
+        await instances[0].settle();
+        return instances;
+      };
+      const before = await startAll(0);
+      await cluster.until("each has two tasks", () => before.every(({ app }) => app.metrics().tasks.length === 2));
+      await write("in", numbered(30), timeMs);
+      await before[0].settle();
+      await Promise.all(before.map((each) => each.close()));
+      await write("in", numbered(30), timeMs);
+      await cluster.passTime(3 * DAY_MS);
+      directories.reverse();
+      const after = await startAll(apartMs);
+      expect(after.map(({ failure }) => failure)).toEqual([null, null, null]);
+      expect((await values()).slice(30)).toEqual(times(30, "2"));
+    }),
+  TIMEOUT_MS,
+);
+
+test(
+  "an instance that has only some of the files commits its other tasks, and stops in the end",
+  () =>
+    scenario(hourlyCount(), { in: 2 }, async ({ cluster, run, write, values, newFiles }) => {
+      const [timeMs, files] = [cluster.nowMs, newFiles()];
+      await write("in", ["a", "d"], timeMs);
+      await (await run({ files })).close();
+      await cluster.passTime(3 * DAY_MS);
+      files.deleteUnused(new Set(["0_0"]), 0);
+      // A commit for the first partition has the offsets of the second too.
+      await write("in", ["a"], timeMs);
+      await (await run({ files })).close();
+      await write("in", ["a", "d"], timeMs);
+      const { failure } = await run({ files, settings: { "max.poll.interval.ms": 60_000 } });
+      expect(failure.message).toContain("has lost windows that the record of topic in, partition 1");
+      expect(await values()).toEqual(["1", "1", "2", "3"]);
     }),
   TIMEOUT_MS,
 );
@@ -217,7 +272,14 @@ test.each([
       // The stored rows in their former partitions stop no later start either.
       await second.close();
       await write("orders", numbered(100));
-      expect([(await run()).failure, (await values()).length]).toEqual([null, 400]);
+      const third = await run();
+      expect([third.failure, (await values()).length]).toEqual([null, 400]);
+      // Nor does a deleted customer, whose old row is still in its former partition.
+      await write("customers", numbered(100), undefined, null);
+      await third.settle();
+      await write("orders", numbered(100));
+      await third.settle();
+      expect([third.failure, (await values()).length]).toEqual([null, 400]);
     }),
   TIMEOUT_MS,
 );

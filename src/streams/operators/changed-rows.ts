@@ -5,6 +5,7 @@
  * after the other. So between two flushes, a lookup can show what has not been forwarded yet. After a flush both agree
  * again, which is why these notes need no store of their own.
  */
+import { StreamsError } from "../errors.ts";
 import type { StateStore } from "../state/state-store.ts";
 import type { StoreSpec, TaskServices } from "../topology/specs.ts";
 
@@ -12,7 +13,7 @@ import type { StoreSpec, TaskServices } from "../topology/specs.ts";
 const NOTE_BYTES = 400;
 
 export class ChangedRows<Note> {
-  readonly #notes = new Map<string, Note>();
+  readonly #notes = new Map<string, Note | undefined>();
   readonly #first: StateStore;
 
   /** `noteOf` is called before the first change of a key in any of the stores. */
@@ -22,7 +23,7 @@ export class ChangedRows<Note> {
     const watcher = (key: unknown): void => {
       const id = this.#first.idOf(key);
       if (this.#notes.has(id)) return;
-      this.#notes.set(id, noteOf(key));
+      this.#notes.set(id, unlessFailed(noteOf, key));
       task.noteBytes += NOTE_BYTES;
     };
     for (const store of stores) store.watchers.push(watcher);
@@ -35,5 +36,15 @@ export class ChangedRows<Note> {
 
   delete(key: unknown): void {
     this.#notes.delete(this.#first.idOf(key));
+  }
+}
+
+/** A mapper may reject the present row, which has then failed already. That must not fail the row that replaces it. */
+function unlessFailed<Note>(noteOf: (key: unknown) => Note, key: unknown): Note | undefined {
+  try {
+    return noteOf(key);
+  } catch (failure) {
+    if (failure instanceof StreamsError) throw failure;
+    return undefined;
   }
 }

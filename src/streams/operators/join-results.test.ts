@@ -56,3 +56,22 @@ test("a join does not see a value that is on its way into a suppression", () => 
   ];
   expect(resultsOf(define, inputs, 0)).toEqual([{ all: 1 }, { all: 1 }, { all: 10 }]);
 });
+
+test("a row that a mapper rejects can be corrected", () => {
+  const builder = new StreamsBuilder();
+  const names = builder.table("users").mapValues((user) => JSON.parse(user).name);
+  names
+    .join(builder.table("plans"), (name, plan) => `${name}:${plan}`)
+    .toStream()
+    .to("out");
+  const driver = new TopologyTestDriver(builder.build(), { "errors.dead.letter.queue.topic.name": "dead" });
+  driver.createInputTopic("plans").pipeInput("u", "gold");
+  for (const user of ['{"name":"ann"}', "{oops", '{"name":"anna"}'])
+    driver.createInputTopic("users").pipeInput("u", user);
+  const valuesOf = (topic) =>
+    driver
+      .createOutputTopic(topic)
+      .readRecords()
+      .map(({ value }) => value);
+  expect([valuesOf("out"), valuesOf("dead")]).toEqual([["ann:gold", "anna:gold"], ["{oops"]]);
+});

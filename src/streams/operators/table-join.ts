@@ -57,7 +57,7 @@ export function tableJoin(
         const resultOf = (own: unknown): unknown => (isLeft ? join(own, otherValue, key) : join(otherValue, own, key));
         const timestamp = Math.max(record.timestamp, found?.timestamp ?? -1);
         const result = resultOf(newValue);
-        // A processor can write to a table's store without its watchers.
+        // There is no row if a mapper has rejected the former value, or a processor has written to the store.
         const oldResult = row === undefined ? (sendsOld ? resultOf(oldValue) : null) : forwarded.replace(row, result);
         context.forward(changeOf(record, result, oldResult, timestamp));
       };

@@ -27,6 +27,7 @@ import type { ReadPartition } from "./reader.ts";
 import { Restoration, type RestoreContext } from "./restore.ts";
 import { markerCount } from "./restore-start.ts";
 import { checkTakeover } from "./takeover.ts";
+import type { WaitingTasks } from "./waiting-tasks.ts";
 import { deleteWindowMarks, WindowMarks } from "./window-marks.ts";
 import type { TaskOffset, Writer } from "./writer.ts";
 
@@ -36,6 +37,7 @@ export interface TaskContext extends RestoreContext {
   readonly writer: Writer;
   readonly changelogs: ChangelogWatch;
   readonly host: TaskHost;
+  readonly waiting: WaitingTasks;
   /** The tasks of a session share them. By the topics and their partition counts. */
   readonly firstKeys: Map<string, Promise<FirstKeys | null>>;
 }
@@ -147,7 +149,10 @@ export class ActiveTask {
   offsets(): TaskOffset[] {
     const { queues, marks } = this.task;
     assert(this.task.isFlushed, "offsets are committed only after the caches and calls have sent all their results");
-    const filled = this.#storeMarks.filter(([, { bytes }]) => !bytes.isEmpty).map(([mark]) => mark);
+    // A store that has lost its windows must not pass for one that never had any.
+    const filled = this.#storeMarks
+      .filter(([, { bytes }]) => bytes.gap !== null || !bytes.isEmpty)
+      .map(([mark]) => mark);
     if (this.#storeMarks.length > 0) markFilled(marks, filled);
     deleteWindowMarks(marks);
     for (const each of this.#windowMarks.values()) each.mark(marks);
@@ -263,10 +268,11 @@ export class ActiveTask {
         streamTime: this.#committedTime,
         isDiscarded,
       });
+      if (restoration.hasKeptFile && !hasLost) this.#context.waiting.hasOwnWindows = true;
       if (hasLost) {
         warn(
           `Partition ${this.partition} of the store ${spec.name} lacks old windows that ${topic} has deleted. ` +
-            "Queries do not find them, and the instance stops if a record needs one.",
+            "Queries do not find them, and a record that needs one cannot be processed here.",
         );
       }
       marks.committed(restoration.offsetSum);

@@ -5,7 +5,7 @@
 import { code } from "../../../protocol/errors.ts";
 import { DescribeGroups } from "../../../protocol/generated/describe-groups.ts";
 import { JoinGroup } from "../../../protocol/generated/join-group.ts";
-import { nullIfNoGroup } from "../../client/admin/groups.ts";
+import { describeGroup, nullIfNoGroup } from "../../client/admin/groups.ts";
 import { describeStreamsGroup } from "../../client/admin/streams-groups.ts";
 import { fingerprintIn, fingerprintOf } from "./classic-leader.ts";
 import type { GroupMember } from "./group-member.ts";
@@ -22,6 +22,16 @@ export async function isClassicGroupOccupied({ coordinator, options }: GroupMemb
 export async function isStreamsGroupOccupied({ options }: GroupMember): Promise<boolean> {
   const group = await describeStreamsGroup(options.client, options.settings.applicationId).catch(nullIfNoGroup);
   return group !== null && group.members.length > 0;
+}
+
+/** With either protocol. True if the coordinator cannot be asked. */
+export async function hasMembers(member: GroupMember): Promise<boolean> {
+  const { client, settings } = member.options;
+  const ask = async (): Promise<boolean> => {
+    const classic = await describeGroup(client, settings.applicationId).catch(nullIfNoGroup);
+    return classic === null ? isStreamsGroupOccupied(member) : classic.members.length > 0;
+  };
+  return ask().catch(() => true);
 }
 
 /**

@@ -6,7 +6,7 @@ import { KafkaError } from "../../../protocol/errors.ts";
 import { listTopics, topicMetadata } from "../../client/admin/topics.ts";
 import type { Client } from "../../client/client.ts";
 import { throttled } from "../../client/throttled.ts";
-import { MisplacedKeyError, StreamsError, UnavailableError } from "../errors.ts";
+import { LostWindowsError, MisplacedKeyError, StreamsError, UnavailableError } from "../errors.ts";
 import { GLOBAL_TASK, type StoreFiles, type StreamsPorts } from "../ports.ts";
 import type { Settings } from "../settings.ts";
 import { globalStore } from "../state/global-store.ts";
@@ -18,8 +18,9 @@ import { isAsync } from "../topology/stages.ts";
 import { ChangelogWatch } from "./changelog-watch.ts";
 import { connect, isRecoverable, isTransactionLost, isUnavailable } from "./connection.ts";
 import { prepareDeployment } from "./deployment.ts";
-import { groupRefusal, type HostTasks, statusCodes } from "./group-member.ts";
+import { groupRefusal, type HostTasks, type MemberOptions, statusCodes } from "./group-member.ts";
 import { groupTopology } from "./group-topology.ts";
+import { hasMembers } from "./handover.ts";
 import { sampleKeys } from "./key-samples.ts";
 import { Membership } from "./membership.ts";
 import { Reader } from "./reader.ts";
@@ -30,6 +31,7 @@ import { StoredOffsets } from "./stored-offsets.ts";
 import { prepareTopics } from "./topic-layout.ts";
 import { TransactionLimit } from "./transaction-limit.ts";
 import { explainTransactionRefusal } from "./transaction-refusal.ts";
+import { WaitingTasks } from "./waiting-tasks.ts";
 import { Writer } from "./writer.ts";
 
 export interface InstanceEvents {
@@ -54,6 +56,7 @@ export class Instance {
   readonly #warn: (message: string) => void;
   readonly #ports: StreamsPorts;
   readonly #signal: Signal;
+  readonly #waiting: WaitingTasks;
   readonly #followed: Restoration[] = [];
   readonly #partitionCounts = new Map<string, number>();
   #changelogs: ChangelogWatch | null = null;
@@ -71,6 +74,7 @@ export class Instance {
     this.#settings = settings;
     this.#ports = ports;
     this.#events = events;
+    this.#waiting = new WaitingTasks(ports, settings.pollIntervalMsMax);
     this.#signal = new Signal(ports.clock);
     this.#checkpointAtMs = ports.clock.ticksMs() + CHECKPOINT_INTERVAL_MS;
     this.#warn = throttled(ports.clock, (message) => events.logger.warn(message));
@@ -144,22 +148,18 @@ export class Instance {
       if (topology.subtopologies.length === 0) return await this.#followGlobals(context, () => false, true);
       if (this.#settings.isExactlyOnce) await this.#checkTransactions(processId);
       const stored = await StoredOffsets.read(this.#plan, directory);
-      const membership = new Membership({
+      const isUseful = (task: string): boolean => !this.#waiting.hasFailed(task);
+      await this.#stayInGroup(context, directory, {
         client,
         ports,
         settings: this.#settings,
         processId,
         plan: this.#plan,
-        storedOffsets: () => stored.current(this.session),
+        storedOffsets: () => new Map([...stored.current(this.session)].filter(([task]) => isUseful(task))),
         progressOf: (id) => (this.session?.tasks.get(id) ?? this.session?.standbys.get(id))?.progress ?? null,
-        storedTasks: () => directory.tasks(),
+        storedTasks: () => directory.tasks().filter(isUseful),
         wake,
         warn: this.#warn,
-      });
-      this.#membership = membership;
-      membership.run().catch((failure) => this.fail(failure));
-      await this.#runSessions(context, directory, membership).catch(async (failure) => {
-        throw failure instanceof MisplacedKeyError ? await this.#explainMisplaced(failure, membership) : failure;
       });
     } catch (failure) {
       // A stop before the instance joins the group closes the client under whatever it was waiting for.
@@ -281,13 +281,35 @@ export class Instance {
     return hasMoved;
   }
 
-  async #runSessions(context: RestoreContext, directory: StoreFiles, membership: Membership): Promise<void> {
+  async #stayInGroup(context: RestoreContext, directory: StoreFiles, options: MemberOptions): Promise<void> {
+    const { client } = context;
+    this.#changelogs = new ChangelogWatch(client, (failure) => this.#stopWriting(failure));
+    while (!this.#isStopping) {
+      const membership = new Membership(options);
+      this.#membership = membership;
+      membership.run().catch((failure) => this.fail(failure));
+      const lost = await this.#runSessions(context, directory, membership).catch(async (failure) => {
+        throw failure instanceof MisplacedKeyError ? await this.#explainMisplaced(failure, membership) : failure;
+      });
+      if (lost === null) return;
+      await membership.leave().catch(() => {});
+      if (!this.#waiting.hasOwnWindows && !(await hasMembers(membership))) throw lost;
+      await this.#untilStopped(client.sleep(this.#waiting.turnMs));
+      this.#waiting.left();
+    }
+  }
+
+  /** Resolves with null after `stop`, or with the failure of a task that other instances should try. */
+  async #runSessions(
+    context: RestoreContext,
+    directory: StoreFiles,
+    membership: Membership,
+  ): Promise<LostWindowsError | null> {
     const settings = this.#settings;
     const host = { failures: this.failures, globals: this.globals, plan: this.#plan };
-    const changelogs = new ChangelogWatch(context.client, (failure) => this.#stopWriting(failure));
-    this.#changelogs = changelogs;
     const shared = {
-      changelogs,
+      changelogs: this.#changelogs as ChangelogWatch,
+      waiting: this.#waiting,
       limit: new TransactionLimit(settings.producer.int("transaction.timeout.ms", 0, 1)),
       ...context,
       plan: this.#plan,
@@ -311,10 +333,17 @@ export class Instance {
           if (this.#isStopping && this.#failure === null) return null;
           throw failure;
         });
-        if (writer === null) return;
+        if (writer === null) break;
         this.#hasConnected = true;
-        await this.#runSession(new Session({ ...shared, writer }), shared.limit);
+        const lost = await this.#runSession(new Session({ ...shared, writer }), shared.limit);
+        if (lost !== null) return lost;
       } catch (failure) {
+        if (failure instanceof LostWindowsError && !this.#isStopping) {
+          this.#waiting.add(failure);
+          this.#warn(`Task ${failure.taskId} waits for another instance. ${failure.message}`);
+          this.#events.onRunning(false);
+          continue;
+        }
         if (this.#failure !== null || !this.#hasConnected || !isRecoverable(failure)) throw failure;
         const what = isUnavailable(failure) ? "The cluster is unavailable" : "This instance was fenced";
         if (this.#isStopping) {
@@ -329,18 +358,22 @@ export class Instance {
         await context.client.sleep(RECOVERY_BACKOFF_MS);
       }
     }
+    return null;
   }
 
-  async #runSession(session: Session, limit: TransactionLimit): Promise<void> {
+  async #runSession(session: Session, limit: TransactionLimit): Promise<LostWindowsError | null> {
     this.session = session;
     try {
-      while (!this.#isStopping) {
+      let lost: LostWindowsError | null = null;
+      while (!this.#isStopping && lost === null) {
         const hasMoved = this.#stepGlobals();
         const waitMs = await session.step();
         this.#events.onRunning(session.isRunning);
         await this.#signal.wait(hasMoved ? 0 : waitMs);
+        lost = this.#waiting.dueAmong(this.#membership?.target?.active ?? []);
       }
       await session.commit("all");
+      return lost;
     } catch (failure) {
       // After a recoverable failure the next producer aborts the transaction.
       if (!isRecoverable(failure)) await abortQuickly(session.writer, this.#ports.clock);

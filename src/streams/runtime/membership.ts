@@ -71,6 +71,7 @@ export class Membership extends GroupMember {
   }
 
   async leave(): Promise<void> {
+    if (this.#hasLeft) return;
     this.#hasLeft = true;
     this.signal.notify();
     if (this.hasJoined) await this.#protocol.leave();

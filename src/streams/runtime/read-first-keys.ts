@@ -55,14 +55,18 @@ export async function readFirstKeys(
     const { time, marks } = decodeOffsetMetadata(metadata ?? "");
     const readFromMs = marks.get(GROWN_MARK) ?? Infinity;
     const startsAtBeginning = (source.offsetReset ?? settings.offsetReset) === "earliest";
-    for (const { key, offset, timestamp } of head) {
+    for (const { key, value, offset, timestamp } of head) {
       if (key === null) continue;
       const isAhead = committed < 0 ? startsAtBeginning : offset >= committed;
       const isRead = isAhead || (time >= 0 && timestamp >= readFromMs);
-      keys.add({ ...place, offset, timestamp, key: source.keySerde.partitionKey?.(key) ?? key }, isRead);
+      keys.add(
+        { ...place, offset, timestamp, key: source.keySerde.partitionKey?.(key) ?? key },
+        isRead,
+        value === null,
+      );
     }
   }
-  keys.classify(countOf);
+  for (const { topic } of inputs) keys.classify(topic, countOf(topic));
   return keys.hasGrown ? keys : null;
 }
 

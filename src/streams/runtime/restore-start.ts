@@ -1,6 +1,6 @@
 /**
- * Where the restoration of a store begins. The local file stays if it belongs to the same topic, and the topic either
- * has nothing after it, or still has all that follows it. Otherwise the file is cleared.
+ * Where the restoration of a store begins. The local file stays if it belongs to the same topic, and the topic
+ * still has all records that follow it. Otherwise the file is cleared.
  */
 import { describeConfigs } from "../../client/admin/configs.ts";
 import { allOffsets, listOffsets, offsetTimes } from "../../client/admin/leaders.ts";
@@ -58,9 +58,10 @@ export async function findStart(
     return { place, start, end, savedAt, isBehind: savedAt + markers < end };
   });
   const isInLog =
-    saved?.topicId === topicId &&
-    logs.every(({ start, end, savedAt, isBehind }) => savedAt <= end && (savedAt >= start || !isBehind));
-  const isBehind = logs.some((log) => log.isBehind);
+    saved?.topicId === topicId && logs.every(({ start, end, savedAt }) => savedAt <= end && savedAt + markers >= start);
+  const logStart = logs[0]?.start ?? 0;
+  // A file with windows that the changelog has deleted is their only copy. So its age does not count.
+  const isBehind = logs.some((log) => log.isBehind) && !(isWindowed(spec) && logStart > 0);
   const nowMs = client.ports.clock.nowMs();
   const isUsable =
     isInLog &&
@@ -72,7 +73,6 @@ export async function findStart(
     );
   }
   if (!isUsable) await bytes.clear();
-  const logStart = logs[0]?.start ?? 0;
   if (!isUsable && isWindowed(spec) && logStart > 0) bytes.gap = { offset: logStart };
   const retentionMs = bytes.gap === null ? 0 : Number((await settingsOfTopic(client, topic))("retention.ms") ?? 0);
   const ranges = logs.map(({ place, start, end, savedAt }) => ({

@@ -76,6 +76,8 @@ export class Restoration {
   readonly store: StateStore;
   /** Of the changelog, if the store has begun with a gap. Otherwise 0. */
   readonly retentionMs: number;
+  /** It has begun from a local file that has rows. */
+  readonly hasKeptFile: boolean;
   readonly #context: RestoreContext;
   readonly #topicId: string;
   readonly #partitions: Restoring[];
@@ -127,6 +129,7 @@ export class Restoration {
     this.store = store;
     this.#topicId = start.topicId;
     this.retentionMs = start.retentionMs;
+    this.hasKeptFile = !store.bytes.isEmpty;
     this.#partitions = partitions;
     this.#follows = follows;
     for (const each of partitions) this.#advanced(each);

@@ -106,6 +106,7 @@ export class Session {
     return (
       target !== null &&
       target === this.#assignment &&
+      this.tasks.size === target.active.length &&
       [...this.tasks.values()].every(({ state }) => state === "running")
     );
   }
@@ -227,7 +228,7 @@ export class Session {
       await each.close();
     }
     for (const id of [...active, ...standby]) {
-      if (this.tasks.has(id) || this.standbys.has(id)) continue;
+      if (this.tasks.has(id) || this.standbys.has(id) || this.#options.waiting.has(id)) continue;
       const [subtopology, partition] = this.#placeOf(id);
       if (active.has(id))
         this.#open(this.tasks, id, new ActiveTask(this.#context, subtopology, partition, target.matched));

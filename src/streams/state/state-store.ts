@@ -4,7 +4,7 @@
  */
 import { assert } from "../../../base/assert.ts";
 import { compareBytes, latin1, putInt32 } from "../bytes.ts";
-import { describePosition, RecordError, StreamsError } from "../errors.ts";
+import { describePosition, LostWindowsError, RecordError, StreamsError } from "../errors.ts";
 import { actualSerde } from "../serde-hooks.ts";
 import { deserialize, longSerde, type Serde, serialize, stringSerde } from "../serdes.ts";
 import type { Origin, RecordHeader, StoreSpec } from "../topology/specs.ts";
@@ -42,6 +42,8 @@ export interface FollowedRecord {
 }
 
 export interface StoreHost {
+  /** Of a task. */
+  readonly id?: string;
   origin: Origin | null;
   /** Of all its stores. */
   cacheBytes: number;
@@ -191,16 +193,17 @@ export class StateStore {
     return this.remainingWindows(key, fromMs, toMs, snapshot);
   }
 
-  /** Before an operator reads these times. @throws StreamsError if the store may have lost rows of them */
+  /** Before an operator reads these times. @throws LostWindowsError if the store may have lost rows of them */
   requireWindows(fromMs: number, toMs: number): void {
     const { gap, liveFromMs } = this.bytes;
     if (gap === null || Math.max(fromMs, liveFromMs) > Math.min(toMs, gap.upToMs ?? Infinity)) return;
     const { name } = this.spec;
-    const { origin } = this.#options.host;
-    throw new StreamsError(
+    const { id = "", origin } = this.#options.host;
+    throw new LostWindowsError(
+      id,
       `The store ${name} has lost windows that ${origin === null ? "a punctuation" : describePosition(origin)} needs: ` +
         `its changelog ${this.topic} has deleted them, as it does after its retention.ms, and this instance's state.dir ` +
-        "has no complete copy. Start only an instance that has one, or compute the state again: stop all instances, and run " +
+        "has no complete copy. Start the instance that last ran its task, or compute the state again: stop all instances, and run " +
         `streams-application-reset with all --input-topics. To go on without those windows, start once with odradek.discarded.stores=${name}.`,
     );
   }

@@ -10,7 +10,7 @@ function sampleOf(partitionsOf) {
   const sample = new FirstKeys();
   for (const key of keys)
     for (const partition of partitionsOf(key)) sample.add({ topic: "in", partition, key, timestamp: 1 }, true);
-  sample.classify(() => 6);
+  sample.classify("in", 6);
   return sample;
 }
 
@@ -24,7 +24,7 @@ test.each([
   expect(sampleOf(partitionsOf).hasGrown).toBe(hasGrown);
 });
 
-test("a key's places in other partitions have the times of its records there", () => {
+test("a key's places have the times of its records there", () => {
   const sample = new FirstKeys();
   for (const [partition, timestamp] of [
     [0, 5],
@@ -32,6 +32,20 @@ test("a key's places in other partitions have the times of its records there", (
     [1, 12],
   ])
     sample.add({ topic: "in", partition, key: keys[0], timestamp }, timestamp > 5);
-  expect(sample.elsewhere(keys[0], 1)).toMatchObject([{ partition: 0, firstMs: 5, lastMs: 9, isRead: true }]);
-  expect(sample.elsewhere(keys[1], 1)).toEqual([]);
+  expect(sample.placesOf(keys[0])).toMatchObject([{ firstMs: 5, lastMs: 9, isRead: true }, { partition: 1 }]);
+  expect(sample.placesOf(keys[1])).toEqual([]);
+});
+
+test.each([
+  ["a tick after the other keys", [5_000, 5_001], false],
+  ["a tick before the other keys", [1, 2], false],
+  ["a key that was in the first partition before the second had a record", [1, 5_000], true],
+])("%s, in both of two partitions", (_, times, hasGrown) => {
+  const sample = new FirstKeys();
+  const add = (key, partition, timestamp) => sample.add({ topic: "in", partition, key, timestamp }, true);
+  const [moved, ...others] = keys.filter((key) => partitionForKey(key, 2) === 1);
+  for (const key of others) add(key, 1, 2_000);
+  for (const [partition, timestamp] of times.entries()) add(moved, partition, timestamp);
+  sample.classify("in", 2);
+  expect(sample.hasGrown).toBe(hasGrown);
 });

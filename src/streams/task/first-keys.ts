@@ -18,6 +18,8 @@ export interface KeyPlace extends Pick<PlacedKey, "source" | "topic" | "partitio
   lastMs: number;
   /** False if the application has begun after these records. */
   isRead: boolean;
+  /** The last of them is a tombstone. */
+  isDeleted: boolean;
 }
 
 /** Whether the key is in a partition that Java's partitioner chose only before partitions were added. */
@@ -28,50 +30,64 @@ export function isInFormerPartition(key: Uint8Array, partition: number, partitio
   return false;
 }
 
+/** So many keys in former partitions are no ticks. */
+const MANY_KEYS = 8;
+/** A producer sends a tick to all partitions within this time. */
+const TICK_MS = 1_000;
+
 export class FirstKeys {
-  readonly #places = new Map<string, KeyPlace[]>();
-  readonly #withFormerKeys = new Set<string>();
-  readonly #withOtherKeys = new Set<string>();
+  /** By the key's bytes, as Latin-1. */
+  readonly places = new Map<string, KeyPlace[]>();
+  readonly #grown = new Set<string>();
 
   /** Whether any of the topics has grown. */
   get hasGrown(): boolean {
-    return [...this.#withFormerKeys].some((topic) => this.isGrown(topic));
+    return this.#grown.size > 0;
   }
 
   isGrown(topic: string): boolean {
-    return this.#withFormerKeys.has(topic) && !this.#withOtherKeys.has(topic);
+    return this.#grown.has(topic);
   }
 
   /** In the order of each partition's offsets. `record.key` has the bytes that choose the partition. */
-  add(record: Omit<PlacedKey, "decoded">, isRead: boolean): void {
+  add(record: Omit<PlacedKey, "decoded">, isRead: boolean, isDeleted = false): void {
     const { source, topic, partition, key, timestamp } = record;
-    const places = this.#places.getOrInsertComputed(latin1(key), () => []);
+    const places = this.places.getOrInsertComputed(latin1(key), () => []);
     const known = places.find((each) => each.topic === topic && each.partition === partition);
-    if (known !== undefined) {
-      known.lastMs = Math.max(known.lastMs, timestamp);
-      known.isRead ||= isRead;
+    if (known === undefined) {
+      places.push({ source, topic, partition, firstMs: timestamp, lastMs: timestamp, isRead, isDeleted });
       return;
     }
-    places.push({ source, topic, partition, firstMs: timestamp, lastMs: timestamp, isRead });
+    known.lastMs = Math.max(known.lastMs, timestamp);
+    known.isRead ||= isRead;
+    known.isDeleted = isDeleted;
   }
 
-  /** After the last `add`. A key that is sent to several partitions, such as a tick, shows no other partitioner. */
-  classify(partitionCountOf: (topic: string) => number): void {
-    for (const [id, places] of this.#places) {
+  /** After the last `add`, for each topic. */
+  classify(topic: string, partitionCount: number): void {
+    const former: { readonly firstMs: number; readonly isTick: boolean }[] = [];
+    let lastPartitionFromMs = Infinity;
+    for (const [id, places] of this.places) {
       const key = fromLatin1(id);
-      for (const [topic, own] of Map.groupBy(places, (each) => each.topic)) {
-        const count = partitionCountOf(topic);
-        const misplaced = own.filter(({ partition }) => partitionForKey(key, count) !== partition);
-        if (misplaced.length === 0) continue;
-        if (misplaced.every(({ partition }) => isInFormerPartition(key, partition, count)))
-          this.#withFormerKeys.add(topic);
-        else if (own.length === 1) this.#withOtherKeys.add(topic);
+      const own = places.filter((each) => each.topic === topic);
+      for (const { partition, firstMs } of own)
+        if (partition === partitionCount - 1) lastPartitionFromMs = Math.min(lastPartitionFromMs, firstMs);
+      const misplaced = own.filter(({ partition }) => partitionForKey(key, partitionCount) !== partition);
+      if (misplaced.length === 0) continue;
+      if (misplaced.every(({ partition }) => isInFormerPartition(key, partition, partitionCount))) {
+        const times = own.map(({ firstMs }) => firstMs);
+        const isTick = own.length > 1 && Math.max(...times) - Math.min(...times) < TICK_MS;
+        former.push({ firstMs: Math.min(...misplaced.map(({ firstMs }) => firstMs)), isTick });
       }
+      // A key that is sent to several partitions, such as a tick, shows no other partitioner.
+      else if (own.length === 1) return;
     }
+    // A few keys may be there on purpose. They count only if they are older than all that the last partition has.
+    const hasOldKey = former.some(({ firstMs, isTick }) => !isTick && firstMs < lastPartitionFromMs);
+    if (former.length >= MANY_KEYS || hasOldKey) this.#grown.add(topic);
   }
 
-  /** The key's places in other partitions. */
-  elsewhere(key: Uint8Array, partition: number): KeyPlace[] {
-    return this.#places.get(latin1(key))?.filter((each) => each.partition !== partition) ?? [];
+  placesOf(key: Uint8Array): readonly KeyPlace[] {
+    return this.places.get(latin1(key)) ?? [];
   }
 }

@@ -16,6 +16,7 @@ import type { PlacedKey, SourceSpec } from "../topology/specs.ts";
 import { grownProblem } from "./added-partitions.ts";
 import { type FirstKeys, isInFormerPartition, type KeyPlace } from "./first-keys.ts";
 import { type KeyCheck, type PlacementHost, partitionerCheck, schemaCheck, writtenKey } from "./key-checks.ts";
+import { StrandedRows, type TaskPlace } from "./stranded-rows.ts";
 
 /** Of a task that began when an input had grown: the timestamp of its first record. Other tasks need no `FirstKeys`. */
 export const GROWN_MARK = "o.g";
@@ -37,6 +38,8 @@ export class KeyPlacement {
   readonly #host: PlacementHost;
   readonly #uses: ReadonlyMap<string, KeyUse>;
   readonly #checks = new Map<string, TopicChecks>();
+
+  #stranded: StrandedRows | null = null;
 
   constructor(subtopology: Subtopology, host: PlacementHost) {
     this.#subtopology = subtopology;
@@ -71,13 +74,27 @@ export class KeyPlacement {
     return ofSchema !== null || ofPartitioner !== null || this.firstKeys !== null;
   }
 
-  /** Null if the node has nothing to check. After the inputs have been added. */
+  /** After the inputs have been added, and the stores restored. @throws StreamsError */
+  start(task: TaskPlace, stores: Iterable<StateStore>): void {
+    const tables = [...this.#uses.values()].flatMap(({ tableSources }) => tableSources);
+    const partitionCount = (topic: string): number => this.#host.partitionCount(topic);
+    this.#stranded = this.firstKeys && new StrandedRows(this.firstKeys, tables, task, partitionCount);
+    for (const store of stores) {
+      const source = this.#subtopology.sources.find(({ topics }) => topics.includes(store.spec.sourceTopic ?? ""));
+      if (source === undefined) continue;
+      this.#stranded?.restored(source, (key) => store.bytes.get(key) !== null);
+      this.#checkStoredKeys(source, store, task.partition);
+    }
+  }
+
+  /** Null if the node has nothing to check. */
   checkOf(node: string): KeyCheck | null {
     const use = this.#uses.get(node);
     const hasChecks = [...this.#checks.values()].some((each) => (each.ofSchema ?? each.ofPartitioner) !== null);
     if (use === undefined || (!hasChecks && this.firstKeys === null)) return null;
     return (record) => {
       this.#checks.get(record.topic)?.ofSchema?.(record);
+      this.#stranded?.arrived(record.source, writtenKey(record));
       if (use.isJoined) this.#checkPartitioner(record);
       if (this.firstKeys === null || use.related.length === 0) return;
       const { timestamp } = record;
@@ -91,17 +108,21 @@ export class KeyPlacement {
   missed(node: string, record: PlacedKey): void {
     const tableSources = this.#uses.get(node)?.tableSources ?? [];
     if (this.firstKeys === null) return;
-    this.#report(record, ({ source, firstMs }) => tableSources.includes(source) && firstMs <= record.timestamp);
+    const key = writtenKey(record);
+    const isRow = ({ source, firstMs }: KeyPlace): boolean =>
+      tableSources.includes(source) && firstMs <= record.timestamp;
+    if (this.firstKeys.placesOf(key).some((each) => each.partition === record.partition && isRow(each))) return;
+    const isOld = isInFormerPartition(key, record.partition, this.#host.partitionCount(record.topic));
+    this.#report(record, (place) => isRow(place) && (isOld || this.#stranded?.has(place.source, key) === true));
   }
 
   /**
    * After a restart, a table's records are not read again, so its stored keys take their place. A key that may have
    * been JSON is left out, because its producer may have spelled it with other bytes.
    */
-  checkStoredKeys(store: StateStore, partition: number): void {
+  #checkStoredKeys(source: SourceSpec, store: StateStore, partition: number): void {
     const topic = store.spec.sourceTopic ?? "";
-    const source = this.#subtopology.sources.find(({ topics }) => topics[0] === topic);
-    if (source === undefined || (this.#checks.get(topic)?.ofPartitioner ?? null) === null) return;
+    if ((this.#checks.get(topic)?.ofPartitioner ?? null) === null) return;
     const { keySerde } = source;
     if (builtInFormatOf(actualSerde(keySerde)) === "Json") return;
     const { stableKey } = hooksOf(keySerde);
@@ -130,8 +151,8 @@ export class KeyPlacement {
     const firstKeys = this.firstKeys as FirstKeys;
     const isMoved = ({ topic }: KeyPlace): boolean => firstKeys.isGrown(topic) || firstKeys.isGrown(record.topic);
     const place = firstKeys
-      .elsewhere(writtenKey(record), record.partition)
-      .find((each) => isMoved(each) && matters(each));
+      .placesOf(writtenKey(record))
+      .find((each) => each.partition !== record.partition && isMoved(each) && matters(each));
     if (place === undefined) return;
     const evidence = `The key of ${describePosition(record)} is also in partition ${place.partition} of ${place.topic}.`;
     const grown = firstKeys.isGrown(place.topic) ? place.topic : record.topic;

@@ -132,7 +132,7 @@ export class Task implements NodeOwner {
   /** Creates the operators, once the stores are restored. */
   start(): void {
     for (const { time } of this.queues) this.streamTime = Math.max(this.streamTime, time);
-    for (const store of this.stores.values()) this.placement.checkStoredKeys(store, this.partition);
+    this.placement.start(this, this.stores.values());
     for (const spec of this.#subtopology.nodes) {
       if (spec.kind === "source") continue;
       const node = this.#nodes.get(spec.name) as Node;
