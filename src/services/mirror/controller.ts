@@ -101,8 +101,7 @@ export function alterMirrorMetadata(
       return done(request.floors.flatMap((floor) => raisedInMirror(image, floor)));
     case "producerIds": {
       const before = ownProducerIdsEnd(image.nextProducerId);
-      if (!Number.isSafeInteger(request.from) || image.nextProducerId >= request.from)
-        return done([], before);
+      if (!Number.isSafeInteger(request.from) || image.nextProducerId >= request.from) return done([], before);
       return done(
         [record("ProducerIdsRecord", { brokerId: -1, brokerEpoch: -1, nextProducerId: request.from })],
         before,

@@ -170,6 +170,25 @@ test(
 );
 
 test(
+  "an instance that was killed before the stop keeps its files while it waits for its old session to end",
+  () =>
+    scenario(hourlyCount(), { in: 2 }, async ({ cluster, run, write, values }) => {
+      const timeMs = cluster.nowMs;
+      await write("in", ["a", "d"], timeMs);
+      const first = await run();
+      await cluster.world.sleep(25_000);
+      first.kill();
+      await write("in", ["a", "d"], timeMs);
+      const [node] = cluster.site.nodes;
+      node.end("process");
+      await cluster.world.sleep(3 * DAY_MS);
+      await cluster.restart();
+      expect([(await run()).failure, await values()]).toEqual([null, ["1", "1", "2", "2"]]);
+    }),
+  TIMEOUT_MS,
+);
+
+test(
   "a changelog that was emptied by hand is noticed too",
   () =>
     scenario(hourlyCount(), { in: 1 }, async (app) => {

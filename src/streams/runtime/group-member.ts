@@ -10,7 +10,7 @@ import { CoordinatorConnection } from "../../client/coordinator-connection.ts";
 import { StreamsError } from "../errors.ts";
 import type { StreamsPorts } from "../ports.ts";
 import type { HostInfo, Settings } from "../settings.ts";
-import { adviceForAddedPartitions } from "../task/added-partitions.ts";
+import { adviceForAddedPartitions } from "../task/placement-advice.ts";
 import type { Plan } from "../topology/plan.ts";
 import type { MatchedTopics } from "../topology/topics.ts";
 import { Signal } from "./signal.ts";

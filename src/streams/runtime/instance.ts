@@ -310,6 +310,7 @@ export class Instance {
     const shared = {
       changelogs: this.#changelogs as ChangelogWatch,
       waiting: this.#waiting,
+      startedAtMs: this.#ports.clock.ticksMs(),
       limit: new TransactionLimit(settings.producer.int("transaction.timeout.ms", 0, 1)),
       ...context,
       plan: this.#plan,

@@ -22,6 +22,8 @@ export interface SessionOptions extends Omit<TaskContext, "host" | "coordinator"
   readonly membership: GroupMember;
   readonly signal: Signal;
   readonly limit: TransactionLimit;
+  /** When the instance joined its group. */
+  readonly startedAtMs: number;
   readonly host: Pick<TaskHost, "failures" | "globals" | "plan">;
 }
 
@@ -303,7 +305,9 @@ export class Session {
     const { client, directory, settings, warn } = this.#options;
     this.#purgeAtMs = this.#clock.ticksMs() + settings.purgeIntervalMs;
     this.writer.refreshRules();
-    directory.deleteUnused(new Set([...this.tasks.keys(), ...this.standbys.keys()]), settings.cleanupDelayMs);
+    // After a long stop all files are old, and their tasks may be about to return.
+    if (this.#clock.ticksMs() - this.#options.startedAtMs >= settings.cleanupDelayMs)
+      directory.deleteUnused(new Set([...this.tasks.keys(), ...this.standbys.keys()]), settings.cleanupDelayMs);
     const failed = (failure: unknown): void => {
       if (!client.isClosed) warn(`Cannot delete the processed records of a repartition topic: ${messageOf(failure)}`);
     };

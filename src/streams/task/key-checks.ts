@@ -14,6 +14,7 @@ import type { Plan } from "../topology/plan.ts";
 import type { PlacedKey, SourceSpec } from "../topology/specs.ts";
 import type { Failures } from "./failures.ts";
 import { JoinedKeys } from "./joined-keys.ts";
+import { otherPartitioner, repartitionAdvice } from "./placement-advice.ts";
 
 /** @throws StreamsError */
 export type KeyCheck = (record: PlacedKey) => void;
@@ -30,9 +31,6 @@ const PREFIX_BYTES = 5;
 /** The tasks of a session share what they have seen. By the first source of a join. */
 const samplesOfHosts = new WeakMap<PlacementHost, Map<SourceSpec, JoinedKeys>>();
 
-const remedyFor = (topic: string): string =>
-  `Read ${topic} with stream(…).repartition(), and toTable() for a table, and reset the application.`;
-
 /** The bytes by which its producer has chosen the partition. */
 export const writtenKey = ({ source, key }: PlacedKey): Uint8Array => source.keySerde.partitionKey?.(key) ?? key;
 
@@ -47,12 +45,7 @@ export function partitionerCheck(
   const joined = joinedByKey(host.plan, source);
   if (joined.length < 2) return null;
   const report = (misplaced: string, evidence: string): void =>
-    host.failures.misplaced(
-      misplaced,
-      explain(misplaced, evidence) ??
-        `${evidence} The producers of ${misplaced} do not use Java's partitioner; librdkafka's clients need ` +
-          `partitioner=murmur2_random for it. ${remedyFor(misplaced)}`,
-    );
+    host.failures.misplaced(misplaced, explain(misplaced, evidence) ?? `${evidence} ${otherPartitioner(misplaced)}`);
   if (joined.some(({ isInternal }) => isInternal)) {
     const home = homeOfSource(host.plan, host.applicationId, source);
     return (record) => {
@@ -95,7 +88,7 @@ export function schemaCheck(source: SourceSpec, topic: string, host: PlacementHo
     const problem =
       `The key of ${describePosition(record)} ${difference}. ` +
       `Its state and the records that it joins belong in partition ${partition}. ` +
-      remedyFor(topic);
+      repartitionAdvice(topic);
     host.failures.misplaced(topic, problem);
   };
 }

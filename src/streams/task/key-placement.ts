@@ -13,7 +13,7 @@ import { joinedByKey } from "../topology/key-homes.ts";
 import { type KeyUse, keyUsesOf } from "../topology/key-uses.ts";
 import type { Subtopology } from "../topology/plan.ts";
 import type { PlacedKey, SourceSpec } from "../topology/specs.ts";
-import { grownProblem } from "./added-partitions.ts";
+import { grownProblem } from "./placement-advice.ts";
 import { type FirstKeys, isInFormerPartition, type KeyPlace } from "./first-keys.ts";
 import { type KeyCheck, type PlacementHost, partitionerCheck, schemaCheck, writtenKey } from "./key-checks.ts";
 import { StrandedRows, type TaskPlace } from "./stranded-rows.ts";

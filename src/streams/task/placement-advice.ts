@@ -1,4 +1,4 @@
-/** What an application says when its input has got more partitions. */
+/** What an application says of a key in another partition. */
 import { keyUsesOf } from "../topology/key-uses.ts";
 import type { Plan } from "../topology/plan.ts";
 
@@ -7,10 +7,19 @@ const REMEDY =
   "copy each such input into a new topic with odradek replay TOPIC --to NEW --keep-timestamps, which puts each key in " +
   "one partition. Move its producers and the application to that topic, and reset the application with both in --input-topics.";
 
+export const repartitionAdvice = (topic: string): string =>
+  `Read ${topic} with stream(…).repartition(), and toTable() for a table, and reset the application.`;
+
+export const otherPartitioner = (topic: string): string =>
+  `The producers of ${topic} do not use Java's partitioner; librdkafka's clients need partitioner=murmur2_random for it. ` +
+  repartitionAdvice(topic);
+
+/** A few keys of another partitioner can look the same. */
 export function grownProblem(evidence: string, topic: string): string {
   return (
     `${evidence} It seems that partitions were added to ${topic} after some of its records were written, and those stay ` +
-    `in their former partitions. To process them with the later ones, ${REMEDY}`
+    `in their former partitions. To process them with the later ones, ${REMEDY} If it has always had these partitions: ` +
+    otherPartitioner(topic)
   );
 }
 
