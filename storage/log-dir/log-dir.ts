@@ -82,7 +82,7 @@ export class LogDirectory {
   readonly salvaged: SalvagedLogs;
   /** @internal */
   readonly marks: LogMarks;
-  /** @internal The logs that a clean shutdown left with records, and that are gone. Another release left no marks. */
+  /** @internal The logs that the checkpoints list with records, and that are gone. Another release left no marks. */
   vanishedLogs: readonly string[] = [];
   private readonly options: LogDirectoryOptions;
   private readonly files: FilePool;
@@ -490,7 +490,9 @@ export class LogDirectory {
     const checkpoints = new StartupCheckpoints(this.options, this.cleanShutdown, journal?.missingSegments);
     this.marks.load({ hasLogs: current.length > 0, hasCheckpoints: !checkpoints.areMissing });
     const present = new Set(current.map(({ name }) => name));
-    if (this.cleanShutdown) this.vanishedLogs = checkpoints.logsWithRecords.filter((name) => !present.has(name));
+    // After a crash, a checkpoint can still list a deleted topic, so it counts only where the marks cannot tell.
+    if (this.cleanShutdown || this.marks.wasIncomplete)
+      this.vanishedLogs = checkpoints.logsWithRecords.filter((name) => !present.has(name));
     const progress = new Progress(current.length, this.options.onProgress);
     await inParallelSlices(current, this.concurrency, this.options.clock, async (found) => {
       const { name, topic, partition } = found;

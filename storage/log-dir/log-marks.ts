@@ -42,6 +42,8 @@ export interface LogMarksHost {
 export class LogMarks {
   /** Until `adopt`. The logs that the metadata has in a new directory were on an earlier disk with the same id. */
   isNew = false;
+  /** Startup has found no file, as after another release, or one with an invalid line. */
+  wasIncomplete = false;
   private readonly host: LogMarksHost;
   /** By log name. */
   private lines = new NameMap<string>();
@@ -58,7 +60,9 @@ export class LogMarks {
   load({ hasLogs, hasCheckpoints }: { readonly hasLogs: boolean; readonly hasCheckpoints: boolean }): void {
     const text = readText(this.host.disk, `${this.host.path}/${LOG_MARKS_FILE}`);
     this.isNew = !hasLogs && (text === null ? !hasCheckpoints : text === NEW);
-    this.lines = parseMarks(text ?? "").lines;
+    const { lines, isValid } = parseMarks(text ?? "");
+    this.lines = lines;
+    this.wasIncomplete = text === null || !isValid;
     if (text !== this.text()) this.unwritten = null;
   }
 

@@ -24,7 +24,7 @@ export const giveUp = tool({
         return resultOf(await client.send(broker, GiveUpLogs, { logs }));
       } catch (failure) {
         if (!isRequestFailure(failure)) throw failure;
-        throw new CommandFailed(`Broker ${broker} must be running this release of Odradek: ${failure.message}`);
+        throw new CommandFailed(`${failure.message} The broker must be running, with this release of Odradek.`);
       }
     };
     const missing = (await request(null)).filter((log) => log.topic === (topic ?? log.topic));

@@ -154,6 +154,13 @@ test("the logs of an earlier release are marked at startup, or missed after its 
   expect(missingPaths(await withoutLog(upgraded.disk.crashImage("none")))).toEqual(["/a/orders-0"]);
 });
 
+test("without a file of marks, the checkpoint shows a lost log after a crash too", async () => {
+  const restarted = await TwoDirectories.open(await stopped(await withRecords()));
+  const image = restarted.disk.crashImage("none");
+  image.unlink(MARKS);
+  expect(missingPaths(await withoutLog(image))).toEqual(["/a/orders-0"]);
+});
+
 test("the mark of a replica that another program has deleted is dropped", async () => {
   const broker = await withoutLog((await withRecords()).disk.crashImage("none"), { ...follower, replicas: [2] });
   expect([missingPaths(broker), broker.replicas.directories[0].marks.names()]).toEqual([[], []]);

@@ -18,7 +18,7 @@ export function diskRules(facts: StatusFacts): Finding[] {
 }
 
 const giveUpAdvice = (facts: StatusFacts, node: number): string =>
-  `If it is lost for good, this lists what you would give up: ${commandLine(facts, `replicas give-up --broker ${node}`)}`;
+  `If it is lost for good, \`${commandLine(facts, `replicas give-up --broker ${node}`)}\` lists what you would give up.`;
 
 function missingLogsFinding(facts: StatusFacts, node: number, logs: NonNullable<NodeReport["missingLogs"]>): Finding {
   const visible = logs.first.filter(({ topic }) => facts.mayDescribe("TOPIC", topic));
