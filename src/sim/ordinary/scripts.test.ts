@@ -235,8 +235,8 @@ for (const id of [1, 2]) {
 }
 
 for (const [cause, delay] of [
-  ["its disk is slow", ({ machine }) => slowDown(machine(2).node.disk)],
-  ["it is cut off from the controller for 3 s", blockController],
+  ["it is cut off from the controller for 100 ms", (scene) => blockController(scene, 100)],
+  ["it is cut off from the controller for 3 s", (scene) => blockController(scene, 3_000)],
 ]) {
   scripted(`acks=0 records reach a leader that learns of its topic late, because ${cause}`, 2, async (scene) => {
     const { start, client, newClient, machine, sleep, replica } = scene;
@@ -261,12 +261,8 @@ for (const [cause, delay] of [
   });
 }
 
-function slowDown(disk) {
-  disk.faults = { ...disk.faults, stallMs: () => 100 };
-}
-
-function blockController({ network, world, machine }) {
+function blockController({ network, world, machine }, forMs) {
   const route = [machine(1).node.host, machine(2).node.host];
   network.block(...route);
-  world.at(3_000, () => network.unblock(...route));
+  world.at(forMs, () => network.unblock(...route));
 }
