@@ -34,6 +34,11 @@ import {
 
 /** What the program's functions need of their process. */
 export interface Host {
+  /**
+   * A table without a store only passes its records on. Like any consumer, it has no order for a key's records from
+   * before and after partitions were added, so its last value has no one right result.
+   */
+  readonly storesTables: boolean;
   topicOf(input: InputTopic): string;
   /** As a synchronous function that takes so long. */
   block(durationMs: number): void;
@@ -137,11 +142,12 @@ class ProgramBuilder {
 
   #newTable(table: Table): KTable<string, Value> {
     const grouped = (stream: Stream) => this.#stream(stream).groupByKey(serdes);
+    const ofSource = () => (this.#host.storesTables ? { ...serdes, store: `table-${this.#storeCount++}` } : serdes);
     switch (table.op) {
       case "table":
-        return this.builder.table(this.#host.topicOf(table.topic), serdes);
+        return this.builder.table(this.#host.topicOf(table.topic), ofSource());
       case "toTable":
-        return this.#stream(table.of).toTable(serdes);
+        return this.#stream(table.of).toTable(ofSource());
       case "sum":
         return grouped(table.of).aggregate(zero, add, serdes);
       case "cogroup":

@@ -59,6 +59,7 @@ export class StreamsHistory {
   /** What the history has done, and may be the cause of a stop. */
   readonly #facts = { movedTasks: false, expiredChangelogs: false, addedPartitions: false, outlastsSession: false };
   #isSlow = true;
+  #addsPartitions = false;
 
   constructor(cluster: StreamsCluster, setup: Setup, count: (event: string) => void) {
     this.#cluster = cluster;
@@ -71,6 +72,7 @@ export class StreamsHistory {
 
   async run(steps: readonly Step[]): Promise<void> {
     const { outputs, partitionCount } = this.#setup;
+    this.#addsPartitions = steps.some(({ kind }) => kind === "addPartitions");
     await this.#input.createTopics(partitionCount);
     for (const index of outputs.keys()) await this.#cluster.createTopic(outputTopic(index), 1);
     await this.#input.writeLabels();
@@ -139,6 +141,7 @@ export class StreamsHistory {
     this.#facts.movedTasks ||= place > 0;
     const build = (instance: SimInstance) => {
       const topology = buildTopology(this.#setup.outputs, {
+        storesTables: this.#addsPartitions,
         topicOf: (input) => this.#input.topicOf(input),
         block: (durationMs) => instance.block(this.#isSlow ? durationMs : 0),
         sleep: (durationMs) => instance.sleep(durationMs),

@@ -23,9 +23,11 @@ const layouts = { keyValue: 0, versioned: 0, expiring: 0, window: 1, duplicates:
 
 export const isStoreMark = (name: string): boolean => name.startsWith(MARK_PREFIX);
 
-export function markOf(storeName: string, prefix: string = MARK_PREFIX): string {
-  return prefix + createHash("sha256").update(storeName).digest("base64").slice(0, HASH_CHARACTERS);
-}
+/** Stands for the store in the names of its marks. */
+export const storeHash = (storeName: string): string =>
+  createHash("sha256").update(storeName).digest("base64").slice(0, HASH_CHARACTERS);
+
+export const markOf = (storeName: string): string => MARK_PREFIX + storeHash(storeName);
 
 /** Replaces the marks of the stores that an earlier topology had. */
 export function markStores(marks: Map<string, number>, stores: readonly StoreSpec[]): void {

@@ -8,7 +8,7 @@
  *
  * No I/O.
  */
-import { markOf, wasFilled } from "../deploy/store-shapes.ts";
+import { storeHash, wasFilled } from "../deploy/store-shapes.ts";
 import type { ByteStore } from "../state/byte-store.ts";
 import type { StoreSpec } from "../topology/specs.ts";
 
@@ -48,8 +48,8 @@ export class WindowMarks {
     this.#name = name;
     this.#bytes = bytes;
     this.#stepMs = Math.max(1, retentionMs / STEPS_PER_RETENTION);
-    this.#offsetMark = markOf(name, `${PREFIX}o`);
-    this.#timeMark = markOf(name, `${PREFIX}t`);
+    this.#offsetMark = `${PREFIX}o${storeHash(name)}`;
+    this.#timeMark = `${PREFIX}t${storeHash(name)}`;
   }
 
   /** Narrows the store's gap to the times that it may have cost. Returns whether any of them has not expired. */

@@ -202,7 +202,7 @@ const disks = {
     irreversible: "Giving up its records",
     text: "Replicas are offline, because their log directory is no longer in `log.dirs`." },
   "log-missing": { severity: "problem", procedure: "recovery.md#a-log-directory-is-missing", causeRank: 3,
-    irreversible: "Giving up its records",
+    irreversible: "Giving up its records", effect: "Writes and reads fail for the partitions that no other replica can lead.",
     text: "Replicas are offline, because their partitions' directories are gone." },
   "disk-full": { severity: "problem", procedure: "disk-space.md#free-space-on-a-full-disk",
     causeRank: 4, effect: "Writes fail for the partitions that no other broker can take over.",
