@@ -11,6 +11,8 @@ export class ClockJumps {
   #offsetMs: number;
   /** The offset before each jump that does not count yet. */
   #before: { readonly offsetMs: number; readonly untilTicksMs: number }[] = [];
+  /** The offset before a jump back. That time has counted already, so a return to it is no jump ahead. */
+  #counted = { offsetMs: -Infinity, untilTicksMs: -Infinity };
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -21,8 +23,12 @@ export class ClockJumps {
   heldMs(): number {
     const ticksMs = this.#clock.ticksMs();
     const offsetMs = this.#clock.nowMs() - ticksMs;
+    const untilTicksMs = ticksMs + JUMP_HELD_MS;
+    const countedMs = ticksMs < this.#counted.untilTicksMs ? this.#counted.offsetMs : -Infinity;
     if (offsetMs - this.#offsetMs > DIFFERENCE_MS_MAX)
-      this.#before.push({ offsetMs: this.#offsetMs, untilTicksMs: ticksMs + JUMP_HELD_MS });
+      this.#before.push({ offsetMs: Math.max(this.#offsetMs, countedMs), untilTicksMs });
+    else if (this.#offsetMs - offsetMs > DIFFERENCE_MS_MAX && this.#before.length === 0)
+      this.#counted = { offsetMs: Math.max(this.#offsetMs, countedMs), untilTicksMs };
     this.#offsetMs = offsetMs;
     if (this.#before.length === 0) return 0;
     this.#before = this.#before.filter(

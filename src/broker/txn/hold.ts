@@ -5,13 +5,14 @@ import type { LiveConfig } from "../config/live.ts";
 /** After a hold, none begins for this many times its length. So producers wait for at most 5 % of the time. */
 const REST_FACTOR = 19;
 
-const SETTING = "odradek.recovery.point.hold.ms";
 const LIMIT_MS_MAX = 5_000;
 
 /** A hold that ends before the point is read is of no use. So it gets the time that it needs, unless a limit is set. */
 export function holdLimitMs(config: Pick<LiveConfig, "get" | "texts">, neededMs: number): number {
-  const limitMs = config.get(SETTING);
-  return config.texts.has(SETTING) || !(neededMs > limitMs) ? limitMs : Math.min(neededMs, LIMIT_MS_MAX);
+  const limitMs = config.get("odradek.recovery.point.hold.ms");
+  return config.texts.has("odradek.recovery.point.hold.ms") || !(neededMs > limitMs)
+    ? limitMs
+    : Math.min(neededMs, LIMIT_MS_MAX);
 }
 
 export class TransactionHold {
