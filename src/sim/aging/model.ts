@@ -3,7 +3,7 @@
  * pass at once, on all clocks together.
  *
  * A1: an offset stays for seven days after its commit, and after the last member that reads its topic has left.
- *     It stays beyond that while a topic of its group has unread records.
+ *     It stays beyond that while a topic of its group has unread records, and in a streams group.
  * A2: what has been unused for longer is removed: offsets, transactional ids, producer ids, tokens and records.
  * A3: a topic without retention has exactly the committed records, also of producers that have expired and returned.
  * A4: a share group gets each job once.
@@ -239,7 +239,7 @@ class Run {
       const offsets = await committedOffsets(this.#admin, protocol);
       const found = offsets.find(({ topic }) => topic === EVENTS)?.offset ?? null;
       const unusedDays = this.#day - application.usedDay;
-      if (unusedDays < RETENTION_DAYS || this.#shape.hasUnread === true) {
+      if (unusedDays < RETENTION_DAYS || this.#shape.hasUnread === true || protocol === "streams") {
         if (found === application.offset) continue;
         this.#world.fail("A1 an offset stays", `${protocol} has ${found}, not ${application.offset}`);
       }

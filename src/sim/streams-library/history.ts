@@ -57,7 +57,7 @@ export class StreamsHistory {
   /** The inputs whose offsets the application commits. */
   #sources: string[] = [];
   /** What the history has done, and may be the cause of a stop. */
-  readonly #facts = { movedTasks: false, expiredChangelogs: false, addedPartitions: false, outlastsSession: false };
+  readonly #facts = { movedTasks: false, expiredChangelogs: false, addedPartitions: false, outlastsSession: false, hadOutage: false };
   #isSlow = true;
   #addsPartitions = false;
 
@@ -120,6 +120,7 @@ export class StreamsHistory {
         return this.#instances.get(step.place)?.freeze(step.ms);
       case "failover":
         this.#facts.movedTasks = true;
+        this.#facts.hadOutage = true;
         site.nodes[step.node % site.nodes.length]?.end("process");
         await world.sleep(step.ms);
         this.#count("a broker failed");
@@ -229,7 +230,8 @@ export class StreamsHistory {
   }
 
   async #followRemedies(): Promise<void> {
-    const message = [...this.#instances.values()].find(({ failure }) => failure !== null)?.failure?.message;
+    const stopped = [...this.#instances.values()].find(({ failure }) => failure !== null);
+    const message = stopped?.failure?.message;
     if (message === undefined) return;
     const { world } = this.#cluster;
     const facts = this.#facts;
@@ -250,6 +252,10 @@ export class StreamsHistory {
     if (facts.outlastsSession && this.#isSlow && says(/session timeout/, /mapValuesAsync/)) {
       this.#count("a refusal for a slow function");
       this.#isSlow = false;
+      return this.#restartAll();
+    }
+    if (facts.hadOutage && stopped?.hasStarted === false && says(/check that the broker is running/)) {
+      this.#count("a start during an outage");
       return this.#restartAll();
     }
     world.fail("a stop names its true cause", message);

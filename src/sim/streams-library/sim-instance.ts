@@ -26,6 +26,8 @@ export class SimInstance {
   readonly warnings: string[] = [];
   /** What has stopped the application. */
   failure: Error | null = null;
+  /** `start()` has resolved. */
+  hasStarted = false;
   readonly #site: Site;
   readonly #world: World;
   readonly #life: Life;
@@ -60,7 +62,9 @@ export class SimInstance {
     };
     const config = { ...site.asSource.properties, "application.id": APPLICATION_ID, ...settings } as StreamsConfig;
     this.app = new Streams(build(this), config, { logger: { info: note, warn }, onError }, ports);
-    this.app.start().catch(onError);
+    this.app.start().then(() => {
+      this.hasStarted = true;
+    }, onError);
     runningApplications.delete(this.app);
   }
 

@@ -3,6 +3,7 @@
  * records them as initializing and sends the request; a second record stores the result. If no result is recorded, the
  * request is retried after group.share.initialize.retry.interval.ms.
  */
+import { distinct, NameSet } from "../../../../base/name-map.ts";
 import type { InitializeShareGroupStateRequest } from "../../../../protocol/generated/initialize-share-group-state.ts";
 import type { OperationContext } from "../context.ts";
 import { elapsedMs } from "../elapsed.ts";
@@ -31,7 +32,7 @@ export function beginInitializing(change: ShareChange): InitializeShareGroupStat
   if (topics.size === 0) return null;
   markInitializing(change, topics);
   const { initialized, formerTopics = [] } = group.partitions ?? noPartitionsYet;
-  const readNames = new Set([...formerTopics, ...initialized.values().map(({ name }) => name)]);
+  const readNames = new NameSet([...formerTopics, ...initialized.values().map(({ name }) => name)]);
   const offsets = inOrder(topics).map(([topicId, { name, partitions }]) => {
     // A partition that is added to a topic which the group reads starts at 0, so that none of its records is skipped.
     // So does one of a topic that was created again.
@@ -95,7 +96,7 @@ export function endInitializing(
     }),
   );
   const { initializing, initialized, deleting, formerTopics } = group.partitions ?? noPartitionsYet;
-  const names = new Set(named.values().map(({ name }) => name));
+  const names = new NameSet(named.values().map(({ name }) => name));
   new ShareChange(context, group).storePartitions({
     initializing: subtractTopics(initializing, topics),
     initialized: mergeTopics(initialized, named),
@@ -135,7 +136,7 @@ export function removeDeletedTopics(
     if (![...initializing.keys(), ...initialized.keys(), ...deleting].some((topicId) => removed.has(topicId))) continue;
     const names = [...initialized].filter(([topicId]) => removed.has(topicId)).map(([, { name }]) => name);
     new ShareChange(context, group).storePartitions({
-      formerTopics: [...new Set([...formerTopics, ...names])].slice(-FORMER_TOPICS_MAX),
+      formerTopics: distinct([...formerTopics, ...names]).slice(-FORMER_TOPICS_MAX),
       initializing: without(initializing),
       initialized: without(initialized),
       deleting: new Set([...deleting].filter((topicId) => !removed.has(topicId))),
