@@ -132,9 +132,9 @@ test("a user's file gets the present addresses with its password, and serves the
   const whole = fs.readFileSync(path, "utf8");
   const firstOnly = whole.replace(/^(bootstrap\.servers|schema\.registry\.url)=([^,\n]*).*/gm, "$1=$2");
   expect(firstOnly).not.toBe(whole);
-  // As the machine's administrator, and on a machine that has only the file.
+  // As the machine's administrator, and on a machine that has only the file, which cannot learn other HTTP ports.
   for (const machine of [1, 8]) {
-    fs.writeFileSync(path, firstOnly);
+    fs.writeFileSync(path, machine === 1 ? firstOnly : whole.replace(/^(bootstrap\.servers=[^,\n]*).*/m, "$1"));
     await ok(machine, `users refresh ${path}`);
     const sorted = (text) =>
       text

@@ -83,7 +83,12 @@ async function presentEndpoint(
   const [earlier] = login.registryUrls.map((each) => URL.parse(each));
   // Only a registry that runs on the brokers' machines grows with them.
   const isOnBrokers = login.servers.some((each) => each.replace(/:\d+$/, "") === earlier?.hostname);
-  const urls = nodes.map(({ host }) => `${earlier?.protocol}//${formatAddress({ host, port: Number(earlier?.port) })}`);
+  // Only an administrator can ask a node for its HTTP port, so a host keeps the ports that the file has.
+  const urls = nodes.flatMap(({ host }) => {
+    const guess = `${earlier?.protocol}//${formatAddress({ host, port: Number(earlier?.port) })}`;
+    const known = login.registryUrls.filter((each) => URL.parse(each)?.hostname === URL.parse(guess)?.hostname);
+    return known.length > 0 ? known : guess;
+  });
   return {
     servers: nodes.map(formatAddress),
     registryUrls: isOnBrokers && earlier?.port ? [...new Set(urls)] : [],
