@@ -1,9 +1,9 @@
 /** A simulated cluster for a Streams application: its topics, its faults, and what an operator does to it. */
 import { stackOf } from "../../../base/stack.ts";
 import { partitionForKey } from "../../../protocol/partitioner.ts";
-import { alterOffsets, committedOffsets, nullIfNoGroup } from "../../client/admin/groups.ts";
-import { describeStreamsGroup } from "../../client/admin/streams-groups.ts";
+import { alterOffsets, committedOffsets } from "../../client/admin/groups.ts";
 import { createPartitions, deleteTopics, listTopics, partitionsOf } from "../../client/admin/topics.ts";
+import { isError } from "../../client/consumer/membership.ts";
 import { Producer } from "../../client/producer/producer.ts";
 import { producerSettings } from "../../client/producer/settings.ts";
 import { trueTimeMs } from "../clock.ts";
@@ -175,18 +175,17 @@ export class StreamsCluster {
   /** What streams-application-reset does, once the sessions of killed instances have ended. */
   async resetApplication(inputs: readonly string[]): Promise<void> {
     const { client } = this.site;
-    await this.until("the group is empty", async () => {
-      const group = await describeStreamsGroup(client, APPLICATION_ID).catch(nullIfNoGroup);
-      return group === null || group.members.length === 0;
-    });
     const topics = await listTopics(client);
     const rewound = topics.filter(({ name }) => inputs.includes(name)).flatMap(partitionsOf);
-    await alterOffsets(
-      client,
-      APPLICATION_ID,
-      rewound.map((place) => ({ ...place, offset: 0 })),
+    const offsets = rewound.map((place) => ({ ...place, offset: 0 }));
+    // The coordinator rejects this while the group has a member. The join of a stopped instance can arrive late.
+    await this.until("the group is empty", () =>
+      alterOffsets(client, APPLICATION_ID, offsets).then(
+        () => true,
+        (failure) => (isError(failure, "UNKNOWN_MEMBER_ID") ? false : Promise.reject(failure)),
+      ),
     );
-    const internal = topics.map(({ name }) => name).filter(isInternal);
+    const internal = (await listTopics(client)).map(({ name }) => name).filter(isInternal);
     if (internal.length > 0) await deleteTopics(client, internal);
     await this.until("the internal topics are deleted", () =>
       internal.every((name) => this.site.replicas(name, 0).length === 0),
