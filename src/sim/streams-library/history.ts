@@ -57,7 +57,13 @@ export class StreamsHistory {
   /** The inputs whose offsets the application commits. */
   #sources: string[] = [];
   /** What the history has done, and may be the cause of a stop. */
-  readonly #facts = { movedTasks: false, expiredChangelogs: false, addedPartitions: false, outlastsSession: false, hadOutage: false };
+  readonly #facts = {
+    movedTasks: false,
+    expiredChangelogs: false,
+    addedPartitions: false,
+    outlastsSession: false,
+    hadOutage: false,
+  };
   #isSlow = true;
   #addsPartitions = false;
 
