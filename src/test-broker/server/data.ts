@@ -14,6 +14,7 @@ import type { TestCluster } from "./cluster.ts";
 import { prepareCoordinator } from "./groups.ts";
 import { ControlError, type Options } from "./schemas.ts";
 import { createTopic, whenUsable } from "./topics.ts";
+import { whenTransactionsLoaded } from "./transactions.ts";
 
 export class ClusterData {
   readonly #cluster: TestCluster;
@@ -76,6 +77,7 @@ export class ClusterData {
   async #whenReady(): Promise<void> {
     await prepareCoordinator(this.#cluster);
     await whenUsable(this.#cluster);
+    await whenTransactionsLoaded(this.#cluster);
   }
 
   async #whileStopped(change: () => void): Promise<void> {

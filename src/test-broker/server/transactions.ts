@@ -1,7 +1,7 @@
 /** Waits for the transaction coordinators. */
 import { listTransactions } from "../../broker/apis/66-list-transactions.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
-import { call, NotYet, succeeded } from "./calls.ts";
+import { call, eventually, NotYet, succeeded } from "./calls.ts";
 import type { TestCluster } from "./cluster.ts";
 
 /** The ids of the node's transactions that are in one of the states. @throws KafkaError */
@@ -9,6 +9,12 @@ export async function transactionsIn(node: Services, stateFilters: string[]): Pr
   const filters = { stateFilters, producerIdFilters: [], durationFilter: -1, transactionalIdPattern: null };
   const { transactionStates } = succeeded(await call(node, listTransactions, filters));
   return transactionStates.map(({ transactionalId }) => transactionalId);
+}
+
+/** kafkajs does not retry the end of a transaction while its coordinator is loading. */
+export async function whenTransactionsLoaded(cluster: TestCluster): Promise<void> {
+  for (const node of cluster.running)
+    await eventually("load the transaction coordinator", () => transactionsIn(node, ["Ongoing"]));
 }
 
 /** A commit is acknowledged before its markers are written, and only they make its records visible. @throws NotYet */
