@@ -20,14 +20,14 @@ function dataIn(directory, host) {
   ];
 }
 
-const LOCAL = ["localhost:9092", "/work/data"];
+const LOCAL = ["localhost:9092", "/shop/data"];
 const AS_APACHE = [":9092", "/tmp/kafka-logs"];
 
 test.each([
   ["num.partitions=3", {}, LOCAL],
-  ["num.partitions=3", { files: dataIn("/work/data", "localhost") }, LOCAL],
-  ["port=9192", {}, ["localhost:9192", "/work/data"]],
-  ["listeners=PLAINTEXT://:9192", {}, [":9192", "/work/data"]],
+  ["num.partitions=3", { files: dataIn("/shop/data", "localhost") }, LOCAL],
+  ["port=9192", {}, ["localhost:9192", "/shop/data"]],
+  ["listeners=PLAINTEXT://:9192", {}, [":9192", "/shop/data"]],
   ["log.dirs=/d", {}, ["localhost:9092", "/d"]],
   ["log.dirs=/d", { files: dataIn("/d", "localhost") }, ["localhost:9092", "/d"]],
   ["log.dirs=/d", { files: dataIn("/d", "kafka1") }, [":9092", "/d"]],
@@ -36,8 +36,8 @@ test.each([
   ["advertised.listeners=PLAINTEXT://kafka1:9092", {}, AS_APACHE],
   ["zookeeper.connect=zk:2181", {}, AS_APACHE],
 ])("a file with only %s, case %#", (text, { files = [], isContainer = false }, expected) => {
-  const host = settingsHost(MemoryDisk.holding([["/work/server.properties", bytes(text)], ...files]), "/work", {});
-  const config = loadSettings({ file: readConfigFile("/work/server.properties", host), isContainer }, host);
+  const host = settingsHost(MemoryDisk.holding([["/shop/server.properties", bytes(text)], ...files]), "/shop", {});
+  const config = loadSettings({ file: readConfigFile("/shop/server.properties", host), isContainer }, host);
   const [listener] = config.brokerListeners;
   expect([`${listener.host}:${listener.port}`, ...config.logDirs]).toEqual(expected);
 });

@@ -174,7 +174,7 @@ export class PartitionQueue {
     this.sequence.setSpareId(producer);
   }
 
-  /** The topic or the cluster is a new one. When no batch is in flight, the queue starts anew with the next id. */
+  /** The topic or the cluster is a new one. When no batch is in flight, the queue restarts with the next id. */
   forgetProducer(): void {
     this.producer = null;
     this.isSequenceOutdated = true;
