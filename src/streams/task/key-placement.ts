@@ -13,9 +13,9 @@ import { joinedByKey } from "../topology/key-homes.ts";
 import { type KeyUse, keyUsesOf } from "../topology/key-uses.ts";
 import type { Subtopology } from "../topology/plan.ts";
 import type { PlacedKey, SourceSpec } from "../topology/specs.ts";
-import { grownProblem } from "./placement-advice.ts";
 import { type FirstKeys, isInFormerPartition, type KeyPlace } from "./first-keys.ts";
 import { type KeyCheck, type PlacementHost, partitionerCheck, schemaCheck, writtenKey } from "./key-checks.ts";
+import { grownProblem } from "./placement-advice.ts";
 import { StrandedRows, type TaskPlace } from "./stranded-rows.ts";
 
 /** Of a task that began when an input had grown: the timestamp of its first record. Other tasks need no `FirstKeys`. */
