@@ -2,6 +2,7 @@
 import type { Count, Result } from "./run.ts";
 
 const LINES_PER_FAILURE = 40;
+const FAILED_NAMES_MAX = 30;
 const SLOWEST_JOBS = 10;
 const END_OF_TEST = /^(?:\((pass|fail|skip|todo)\)|[✓✗»✎]) /;
 /** What `available()` prints for a missing requirement, such as Java. */
@@ -46,6 +47,11 @@ function excerptOf(lines: readonly string[]): string[] {
   return [...lines.slice(errorStart, headEnd), `… ${tailStart - headEnd} more lines`, ...lines.slice(tailStart)];
 }
 
+function failedNames({ name, output }: Result): string[] {
+  const tests = [...Bun.stripANSI(output).matchAll(/^(?:\(fail\)|✗) (.*)$/gm)].map(([, test]) => `: ${test}`);
+  return [...new Set(tests.length === 0 ? [""] : tests)].map((test) => `Failed: ${name}${test}`);
+}
+
 function notesOf(results: readonly Result[], shortForms: number): string[] {
   const longOnly = sum(results, "longOnly");
   return [
@@ -67,7 +73,7 @@ function lastLine(results: readonly Result[]): string {
   if (comparisons === 0) return counts(results);
   return (
     `${counts(results, sum(results, "skipped") - comparisons)}; ${comparisons} comparisons with Apache Kafka and ` +
-    "stock clients were skipped: install JDK 17 or later and Maven, then run `npm run compat:setup && npm run test:all`"
+    "stock clients were skipped: install JDK 25 and Maven, then run `npm run compat:setup && npm run test:all`"
   );
 }
 
@@ -94,6 +100,11 @@ export function summary(
     `${seconds.toFixed(0)} s in all, ${sum(results, "cpuSeconds").toFixed(0)} s CPU`,
     ...skipped,
     ...notesOf(results, shortForms),
+    // Many logs keep only their last lines.
+    ...results
+      .filter(({ failed }) => failed > 0)
+      .flatMap(failedNames)
+      .slice(0, FAILED_NAMES_MAX),
     "",
     lastLine(results),
   ].join("\n");
