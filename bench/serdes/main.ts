@@ -20,7 +20,7 @@ interface Timing {
   readonly format: string;
   readonly items: number;
   readonly direction: string;
-  readonly library: "serde" | "typedTopic" | "package" | "avsc";
+  readonly library: "serde" | "typedTopic" | "resolving" | "package" | "avsc";
   readonly us: number;
 }
 
@@ -55,7 +55,11 @@ async function compareSerdes(runtime: string, url: string): Promise<void> {
   const cases = Map.groupBy(timings, ({ format, items, direction }) => `${format}, ${items} items, ${direction}`);
   const rows = [...cases].map(([name, all]) => {
     const us = Object.fromEntries(all.map((each) => [each.library, each.us])) as Record<Timing["library"], number>;
-    const ratios = { "serde ÷ package": us.serde / us.package, "typedTopic ÷ package": us.typedTopic / us.package };
+    const ratios = {
+      "serde ÷ package": us.serde / us.package,
+      "typedTopic ÷ package": us.typedTopic / us.package,
+      ...("resolving" in us && { "resolving ÷ package": us.resolving / us.package }),
+    };
     return [
       name,
       Object.fromEntries(Object.entries({ ...us, ...ratios }).map(([label, each]) => [label, rounded(each)])),

@@ -26,7 +26,21 @@ async function librariesOf(schemaType) {
   const registry = new SchemaRegistry({ host: url });
   const { id } = await registry.register({ type: schemaType, schema }, { subject: `theirs-${schemaType}` });
   const type = schemaType === "AVRO" ? avsc.Type.forSchema(JSON.parse(schema)) : null;
+  // A later version of the schema, whose reader resolves each record.
+  const later = type && {
+    ...JSON.parse(schema),
+    fields: [...JSON.parse(schema).fields, { name: "channel", type: "string", default: "web" }],
+  };
+  const resolving =
+    later && typedTopic(topic, { value: Serdes.SchemaRegistry({ url, schema: JSON.stringify(later) }) });
   return {
+    ...(later && {
+      resolving: {
+        encode: (value) => serde.serialize(value, topic),
+        decode: (value) => resolving.decode({ key: null, value }),
+        orderIn: ({ value }) => value,
+      },
+    }),
     serde: { encode: (value) => serde.serialize(value, topic), decode: (bytes) => serde.deserialize(bytes, topic) },
     typedTopic: {
       encode: (value) => typed.encode([{ value }]),
@@ -69,7 +83,8 @@ for (const format of Object.keys(schemas)) {
       const result = await each.decode(encoded[0]);
       const { customer, items: decodedItems } = each.orderIn?.(result) ?? result;
       deepStrictEqual([customer, decodedItems.at(-1).price], [values[0].customer, values[0].items.at(-1).price]);
-      cases.push({ format, items, direction: "encode", library, run: each.encode, inputs: values, times: [] });
+      if (library !== "resolving")
+        cases.push({ format, items, direction: "encode", library, run: each.encode, inputs: values, times: [] });
       cases.push({ format, items, direction: "decode", library, run: each.decode, inputs: encoded, times: [] });
     }
   }

@@ -35,3 +35,12 @@ test.each([
   [() => total.div(0, 2), "Division by zero"],
   [() => total.round(1, "nearest"), "The rounding must be"],
 ])("%p throws", (compute, message) => expect(compute).toThrow(message));
+
+test("comparisons ignore the scale", () => {
+  const compared = (other) => ["eq", "gt", "gte", "lt", "lte"].filter((name) => new Decimal("12.50")[name](other));
+  expect([12.5, "12.49", 13n].map(compared)).toEqual([
+    ["eq", "gte", "lte"],
+    ["gt", "gte"],
+    ["lt", "lte"],
+  ]);
+});

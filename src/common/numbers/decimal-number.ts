@@ -86,6 +86,31 @@ export class Decimal extends ExactNumber {
     return bigOf(this).cmp(bigOf(other));
   }
 
+  /** Returns whether this number is equal to the other. */
+  eq(other: DecimalInput): boolean {
+    return this.cmp(other) === 0;
+  }
+
+  /** Returns whether this number is greater than the other. */
+  gt(other: DecimalInput): boolean {
+    return this.cmp(other) > 0;
+  }
+
+  /** Returns whether this number is greater than or equal to the other. */
+  gte(other: DecimalInput): boolean {
+    return this.cmp(other) >= 0;
+  }
+
+  /** Returns whether this number is less than the other. */
+  lt(other: DecimalInput): boolean {
+    return this.cmp(other) < 0;
+  }
+
+  /** Returns whether this number is less than or equal to the other. */
+  lte(other: DecimalInput): boolean {
+    return this.cmp(other) <= 0;
+  }
+
   /** Returns the nearest double. */
   toNumber(): number {
     return Number(this.text);
@@ -99,7 +124,7 @@ export class Decimal extends ExactNumber {
   /** @internal Otherwise `a + b` would round, or join two texts. */
   override valueOf(): never {
     throw new TypeError(
-      `The Decimal ${this.text.slice(0, 40)} cannot be used with an operator: call plus(), minus(), times(), div() or cmp(), or toNumber() to round it.`,
+      `The Decimal ${this.text.slice(0, 40)} cannot be used with an operator: call plus(), minus(), times(), div(), eq(), gt() or lt(), or toNumber() to round it.`,
     );
   }
 }

@@ -34,7 +34,7 @@ export class AvroCodec implements PayloadCodec {
 }
 
 /** Confluent's serializers write a payload of the type `bytes` without Avro's length. */
-function withLength(bytes: Uint8Array): Uint8Array {
+export function withLength(bytes: Uint8Array): Uint8Array {
   const length: number[] = [];
   for (let rest = 2 * bytes.length; rest > 0 || length.length === 0; rest >>>= 7) {
     length.push(rest >= 0x80 ? rest | 0x80 : rest);

@@ -1,6 +1,6 @@
 /** Avro's binary encoding: checks it, or decodes it. Each type of a schema gets its reader once, at its first use. */
 import { type AvroRecord, type AvroType, type AvroUnion, branchName } from "../avro/types.ts";
-import { decimalTypeOf, isAmbiguous, isDateType, jsonKindOf } from "./avro-types.ts";
+import { decimalTypeOf, isAmbiguous, isDateType, isFixedUuid, jsonKindOf } from "./avro-types.ts";
 import { asBuffer, BinaryInput } from "./binary-input.ts";
 import { decimalValue, fromTwosComplement } from "./decimal.ts";
 import { generate, literalKey } from "./generate.ts";
@@ -9,12 +9,12 @@ import { Budget, DEPTH_MAX, tooDeep, VALUES_MAX } from "./limits.ts";
 import { namedBranches } from "./named-branches.ts";
 import type { ValueStyle } from "./payload-codec.ts";
 import { PayloadError, within } from "./payload-error.ts";
-import { DAY_MS, dateAt } from "./typed-values.ts";
+import { DAY_MS, dateAt, uuidText } from "./typed-values.ts";
 
 /** `check` builds no values, and generates no code. */
 type Mode = ValueStyle | "check";
 
-interface TypeReader {
+export interface TypeReader {
   /** `depth` counts the records, arrays and maps around the value. */
   read: (depth: number) => unknown;
 }
@@ -31,10 +31,15 @@ const readers: Record<Mode, WeakMap<AvroType, TypeReader>> = {
 
 /** @throws PayloadError */
 export function decodeAvro(type: AvroType, bytes: Uint8Array, start: number, end: number, mode: Mode): JsonValue {
+  return readPayload(readerOf(type, mode), bytes, start, end, mode);
+}
+
+/** @throws PayloadError */
+export function readPayload(reader: TypeReader, bytes: Uint8Array, start: number, end: number, mode: Mode): JsonValue {
   budget.start(end - start, mode === "check" ? undefined : VALUES_MAX);
   input.open(mode === "check" ? bytes : asBuffer(bytes), start, end);
   try {
-    const value = readerOf(type, mode).read(0);
+    const value = reader.read(0);
     if (input.at < end) throw new PayloadError(`${end - input.at} bytes remain after the last field`);
     return value as JsonValue;
   } finally {
@@ -42,17 +47,33 @@ export function decodeAvro(type: AvroType, bytes: Uint8Array, start: number, end
   }
 }
 
-function readerOf(type: AvroType, mode: Mode): TypeReader {
-  const known = readers[mode].get(type);
-  if (known !== undefined) return known;
-  // Prepared by its first value, because a record may contain itself, or a chain of thousands of others.
+/** Reads other bytes in the middle of a payload, such as a field's default. */
+export function readAside(reader: TypeReader, other: Buffer, depth: number): unknown {
+  const { bytes, at, end } = input;
+  input.open(other, 0, other.length);
+  const value = reader.read(depth);
+  input.open(bytes, at, end);
+  return value;
+}
+
+export function readerOf(type: AvroType, mode: Mode): TypeReader {
+  return (
+    readers[mode].get(type) ??
+    readers[mode].getOrInsert(
+      type,
+      lazily(() => prepare(type, mode)),
+    )
+  );
+}
+
+/** Prepared by its first value, because a record may contain itself, or a chain of thousands of others. */
+export function lazily(prepareRead: () => TypeReader["read"]): TypeReader {
   const reader: TypeReader = {
     read(depth) {
-      reader.read = prepare(type, mode);
+      reader.read = prepareRead();
       return reader.read(depth);
     },
   };
-  readers[mode].set(type, reader);
   return reader;
 }
 
@@ -105,7 +126,7 @@ function readInt(): number {
   return value | 0;
 }
 
-function readLong(): number | bigint {
+export function readLong(): number | bigint {
   const start = input.at;
   const value = input.zigzag();
   if (Math.abs(value) < 2 ** 51) return value;
@@ -126,7 +147,7 @@ export function dateOf(ms: number | bigint): unknown {
   throw new PayloadError(`${ms} ms is beyond the range of a Date; read it with a schema that has no logicalType there`);
 }
 
-function readIndex(count: number, what: string): number {
+export function readIndex(count: number, what: string): number {
   const index = input.zigzag();
   if (index < 0 || index >= count) throw new PayloadError(`there is no ${what} ${index}; the schema has ${count}`);
   return index;
@@ -149,6 +170,8 @@ function bytesReader(type: AvroType, mode: Mode): TypeReader["read"] {
       return decimalValue({ unscaled: fromTwosComplement(input.bytes, skip(), input.at), scale }, mode);
     };
   }
+  if (mode === "typed" && isFixedUuid(type))
+    return () => uuidText((input.bytes as Buffer).toString("hex", skip(), input.at));
   // A copy: the input belongs to a fetch response or a store.
   if (mode === "typed") return () => Buffer.from(input.bytes.subarray(skip(), input.at));
   const encoding = mode === "standard" ? "latin1" : "base64";
@@ -156,25 +179,30 @@ function bytesReader(type: AvroType, mode: Mode): TypeReader["read"] {
 }
 
 function unionReader(union: AvroUnion, mode: Mode): TypeReader["read"] {
-  const branches = union.branches.map((branch) => readerOf(branch, mode));
+  const branches = union.branches.map((branch) => asBranch(readerOf(branch, mode), branch, union, mode));
+  return (depth) => branches[readIndex(branches.length, "union branch")]!.read(depth);
+}
+
+/** Adds the name of the branch to the values of `reader`, where the style has it. */
+export function asBranch(reader: TypeReader, branch: AvroType, union: AvroUnion, mode: Mode): TypeReader {
   const isNamed = mode === "standard" || (mode !== "check" && isAmbiguous(union));
   // The plain style has NaN as a string, which must not pass for the branch that holds strings.
-  const isFloat = union.branches.map(({ kind }) => kind === "float" || kind === "double");
-  const namesNaN =
-    mode === "plain" && isFloat.includes(true) && union.branches.some((each) => jsonKindOf(each) === "string");
-  if (!isNamed && !namesNaN) return (depth) => branches[readIndex(branches.length, "union branch")]!.read(depth);
-  const names = union.branches.map(branchName);
-  return (depth) => {
-    const index = readIndex(branches.length, "union branch");
-    const value = branches[index]!.read(depth) as JsonValue;
-    if (value === null || !(isNamed || (isFloat[index] && typeof value === "string"))) return value;
-    const named = { [names[index]!]: value };
-    if (mode === "plain") namedBranches.add(named);
-    return named;
+  const isFloat = branch.kind === "float" || branch.kind === "double";
+  const namesNaN = mode === "plain" && isFloat && union.branches.some((each) => jsonKindOf(each) === "string");
+  if (branch.kind === "null" || (!isNamed && !namesNaN)) return reader;
+  const name = branchName(branch);
+  return {
+    read(depth) {
+      const value = reader.read(depth) as JsonValue;
+      if (!isNamed && typeof value !== "string") return value;
+      const named = { [name]: value };
+      if (mode === "plain") namedBranches.add(named);
+      return named;
+    },
   };
 }
 
-function enter(depth: number, steps: number): void {
+export function enter(depth: number, steps: number): void {
   if (depth > DEPTH_MAX) throw tooDeep(DEPTH_MAX);
   budget.spend(steps);
 }
@@ -216,7 +244,7 @@ function endBlock(end: number): void {
 }
 
 /** Blocks of items, up to an empty one. */
-function arrayReader(item: TypeReader, isKept: boolean): TypeReader["read"] {
+export function arrayReader(item: TypeReader, isKept: boolean): TypeReader["read"] {
   return (depth) => {
     enter(depth + 1, 0);
     const items: unknown[] = [];
@@ -237,7 +265,7 @@ function arrayReader(item: TypeReader, isKept: boolean): TypeReader["read"] {
   };
 }
 
-function mapReader(member: TypeReader, isKept: boolean): TypeReader["read"] {
+export function mapReader(member: TypeReader, isKept: boolean): TypeReader["read"] {
   return (depth) => {
     enter(depth + 1, 0);
     const map: JsonObject = {};

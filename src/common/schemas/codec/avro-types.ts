@@ -33,6 +33,9 @@ export function timeUnitOf(type: AvroType): TimeUnit | null {
 /** A Date has whole milliseconds, so a finer timestamp stays a bigint. */
 export const isDateType = (type: AvroType): boolean => timeUnitOf(type) === "days" || timeUnitOf(type) === "millis";
 
+export const isFixedUuid = (type: AvroType): boolean =>
+  type.kind === "fixed" && type.size === 16 && type.properties.get("logicalType") === "uuid";
+
 export type JsonKind = "null" | "boolean" | "number" | "string" | "array" | "object";
 
 const jsonKinds: Readonly<Record<AvroType["kind"], JsonKind>> = {

@@ -15,7 +15,8 @@ import {
 import { printJson } from "../json-text.ts";
 import { candidatesOf, onlyBranchFinder } from "./avro-branches.ts";
 import { writeLong } from "./avro-output.ts";
-import { type DecimalType, decimalTypeOf, type TimeUnit, timeUnitOf } from "./avro-types.ts";
+import { inUnit } from "./avro-times.ts";
+import { type DecimalType, decimalTypeOf, isFixedUuid, timeUnitOf } from "./avro-types.ts";
 import { codecOutput as output } from "./byte-output.ts";
 import { decimalOf, floatingPointOf, integerOf } from "./decimal.ts";
 import { generate, memberSource } from "./generate.ts";
@@ -23,7 +24,7 @@ import { isNumber, isObject, type JsonObject, type JsonValue, mismatch, parseJso
 import { Budget, checkSize, DEPTH_MAX, tooDeep, VALUES_MAX } from "./limits.ts";
 import type { JsonStyle } from "./payload-codec.ts";
 import { PayloadError, shortened, within } from "./payload-error.ts";
-import { DAY_MS, isBytes, timeOf } from "./typed-values.ts";
+import { isBytes } from "./typed-values.ts";
 
 /** A default value is standard JSON, but never names its branch, and its text is always bytes. */
 type WriterStyle = JsonStyle | "default";
@@ -36,6 +37,7 @@ interface TypeWriter {
 /** What a branch that did not fit costs in steps: mostly its exception. */
 const FAILED_BRANCH_STEPS = 50;
 const STEPS_MAX = 4 * VALUES_MAX;
+const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 const budget = new Budget();
 const defaults = new WeakMap<AvroField, JsonValue>();
 const writers: Record<WriterStyle, WeakMap<AvroType, TypeWriter>> = {
@@ -127,17 +129,6 @@ function writeAnyLong(value: unknown): void {
   writeLong(output, fits ? (value as number | bigint) : integerOf(value, 64, "a long"));
 }
 
-/** Converts a Date, and returns any other value as it is. */
-function inUnit(value: unknown, unit: TimeUnit): unknown {
-  const ms = timeOf(value);
-  if (ms === null) return value;
-  if (Number.isNaN(ms)) throw mismatch("a valid Date", value);
-  if (unit === "millis") return ms;
-  if (unit !== "days") return BigInt(ms) * (unit === "micros" ? 1_000n : 1_000_000n);
-  if (ms % DAY_MS !== 0) throw mismatch("a Date at midnight UTC", value);
-  return ms / DAY_MS;
-}
-
 function writeDouble(value: unknown): void {
   output.double(typeof value === "number" ? value : floatingPointOf(value, "double"));
 }
@@ -160,8 +151,10 @@ function enumWriter({ symbols }: AvroEnum): TypeWriter["write"] {
 function bytesWriter(type: AvroType, style: WriterStyle): TypeWriter["write"] {
   const decimal = decimalTypeOf(type);
   const size = type.kind === "fixed" ? type.size : null;
+  const isUuid = isFixedUuid(type);
   return (value) => {
-    const bytes = bytesOf(decimal, size, value, style);
+    const isUuidText = isUuid && typeof value === "string" && UUID.test(value);
+    const bytes = isUuidText ? Buffer.from(value.replaceAll("-", ""), "hex") : bytesOf(decimal, size, value, style);
     if (size === null) writeLong(output, bytes.length);
     else if (bytes.length !== size) throw new PayloadError(`expected ${size} bytes, found ${bytes.length}`);
     budget.spend(bytes.length >> 6);

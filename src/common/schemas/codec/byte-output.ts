@@ -18,7 +18,8 @@ export class ByteOutput {
   bytes: Buffer = Buffer.alloc(0);
   at = 0;
   #start = 0;
-  #view: DataView = new DataView(new ArrayBuffer(0));
+  /** Of `bytes`. */
+  view: DataView = new DataView(new ArrayBuffer(0));
   readonly #slabBytes: number;
   /** Of the last result, so that a series of large ones does not grow each slab step by step. */
   #lastLength = 0;
@@ -62,7 +63,7 @@ export class ByteOutput {
     const slab = Buffer.allocUnsafeSlow(slabBytes);
     slab.set(this.bytes.subarray(this.#start, this.at));
     this.bytes = slab;
-    this.#view = new DataView(slab.buffer, slab.byteOffset, slab.length);
+    this.view = new DataView(slab.buffer, slab.byteOffset, slab.length);
     this.at -= this.#start;
     this.#start = 0;
   }
@@ -135,25 +136,25 @@ export class ByteOutput {
 
   fixed32(value: number): void {
     this.reserve(4);
-    this.#view.setInt32(this.at, value, true);
+    this.view.setInt32(this.at, value, true);
     this.at += 4;
   }
 
   fixed64(value: bigint): void {
     this.reserve(8);
-    this.#view.setBigInt64(this.at, value, true);
+    this.view.setBigInt64(this.at, value, true);
     this.at += 8;
   }
 
   float(value: number): void {
     this.reserve(4);
-    this.#view.setFloat32(this.at, value, true);
+    this.view.setFloat32(this.at, value, true);
     this.at += 4;
   }
 
   double(value: number): void {
     this.reserve(8);
-    this.#view.setFloat64(this.at, value, true);
+    this.view.setFloat64(this.at, value, true);
     this.at += 8;
   }
 

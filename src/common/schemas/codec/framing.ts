@@ -5,6 +5,7 @@
 import { BinaryInput, bufferOf } from "./binary-input.ts";
 import { DEPTH_MAX } from "./limits.ts";
 import { PayloadError } from "./payload-error.ts";
+import { uuidText } from "./typed-values.ts";
 
 export type RecordPart = "key" | "value";
 
@@ -33,8 +34,7 @@ export function schemaHeaderOf({ headers }: Pick<FramedRecord, "headers">, part:
 export function schemaKeyAt(bytes: Uint8Array, start: number, end: number): SchemaKey | null {
   if (bytes[start] === MAGIC_ID && end - start >= ID_PREFIX_BYTES) return idAt(bytes, start);
   if (bytes[start] !== MAGIC_GUID || end - start < GUID_PREFIX_BYTES) return null;
-  const hex = bufferOf(bytes).toString("hex", start + 1, start + GUID_PREFIX_BYTES);
-  return hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+  return uuidText(bufferOf(bytes).toString("hex", start + 1, start + GUID_PREFIX_BYTES));
 }
 
 /** `start` is that of the magic byte. */

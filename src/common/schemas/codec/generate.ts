@@ -1,6 +1,7 @@
 /**
  * Compiles the function that reads or writes the fields of one record or message. In a loop that all schemas share,
- * each access to a property would be a hash lookup. A schema contributes only integers and `literal`s to the source.
+ * each access to a property would be a hash lookup. A schema or a value contributes only integers and `literal`s
+ * to the source.
  */
 
 export function generate<Compiled>(scope: Readonly<Record<string, unknown>>, source: string): Compiled {

@@ -4,7 +4,7 @@ import type { JsonSchema } from "../json-schema/types.ts";
 import { utf8Text } from "./binary-input.ts";
 import { codecOutput as output } from "./byte-output.ts";
 import { decimalOf, exactText } from "./decimal.ts";
-import { writePlainJson } from "./json-output.ts";
+import { plainJsonWriter } from "./json-output.ts";
 import type { JsonSchemaValidator } from "./json-schema-validator.ts";
 import { exactNumber, type JsonValue, jsonText, type LongNumber, parseJson } from "./json-value.ts";
 import { checkSize, JSON_DEPTH_MAX, PAYLOAD_BYTES_MAX } from "./limits.ts";
@@ -15,6 +15,7 @@ export class JsonCodec implements PayloadCodec {
   readonly name: string | null;
   readonly messageIndexes = null;
   readonly #schema: JsonSchema;
+  readonly #writePlain = plainJsonWriter();
   #validator: JsonSchemaValidator | UnusableSchemaError | null = null;
 
   constructor(schema: JsonSchema) {
@@ -39,7 +40,7 @@ export class JsonCodec implements PayloadCodec {
     const start = prefix?.length ?? 0;
     output.begin();
     if (prefix !== undefined) output.raw(prefix);
-    const isPlain = writePlainJson(value, JSON_DEPTH_MAX);
+    const isPlain = this.#writePlain(value, JSON_DEPTH_MAX);
     if (!isPlain) {
       output.length = start;
       output.text(jsonText(value, PAYLOAD_BYTES_MAX));

@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { seedsOf } from "../../../../base/testing/model.ts";
 import { codecOutput } from "./byte-output.ts";
-import { writePlainJson } from "./json-output.ts";
+import { plainJsonWriter } from "./json-output.ts";
 import { jsonText, parseJson } from "./json-value.ts";
 import { MEMBER_NAMES, RandomScalars } from "./testing/random-scalars.ts";
 
@@ -23,18 +23,23 @@ function randomJson(random, levels) {
 
 test.each(seedsOf(3))("it writes the bytes of JSON.stringify, seed %d", (seed) => {
   const random = new RandomScalars(seed);
+  const shared = plainJsonWriter();
   for (let round = 0; round < 500; round++) {
-    const value = randomJson(random, 3);
-    codecOutput.begin();
-    expect(writePlainJson(value, 10)).toBe(true);
-    expect(codecOutput.take().toString()).toBe(JSON.stringify(value));
+    const [value, own] = [randomJson(random, 3), plainJsonWriter()];
+    // A writer knows a shape from its second object on.
+    for (const write of [shared, own, own, own]) {
+      codecOutput.begin();
+      expect(write(value, 10)).toBe(true);
+      expect(codecOutput.take().toString()).toBe(JSON.stringify(value));
+    }
   }
 });
 
 test.each([[-0], [2 ** 53], [Number.NaN], [1n], [[undefined]], [{ at: new Date(0) }], [[[[]]]]])(
   "%p is not plain",
   (value) => {
-    expect(writePlainJson(value, 2)).toBe(false);
+    const write = plainJsonWriter();
+    expect([write({ a: 1 }, 3), write({ a: value }, 3), write(value, 2)]).toEqual([true, false, false]);
   },
 );
 

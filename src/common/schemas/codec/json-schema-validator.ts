@@ -63,7 +63,7 @@ const laterKeywords = new Set([
 ]);
 
 interface Payload {
-  readonly text: string | null;
+  readonly text: string;
   readonly rounded: JsonValue;
   /** The arrays of `rounded` with all the digits of their numbers, from the first use. */
   exactArrays: Map<JsonValue[], JsonValue[]> | null;
@@ -75,7 +75,7 @@ export class JsonSchemaValidator {
   #patternStepsLeft = 0;
   #patternInstructions = 0;
   #subschemas = 0;
-  /** Only while it is checked. */
+  /** Only while it is checked, and if it has a text. */
   #payload: Payload | null = null;
 
   /** @throws UnusableSchemaError */
@@ -91,6 +91,10 @@ export class JsonSchemaValidator {
       const resolve = (base: string, ref: string): string =>
         references.has(ref.replace(/#.*/s, "")) ? ref : uris.resolve(base, ref);
       ajv.opts.uriResolver = { ...uris, resolve };
+      const idKeyword = draft === "draft-04" ? "id" : "$id";
+      const idOf = (each: JsonValue): string | null =>
+        isObject(each) && typeof each[idKeyword] === "string" ? each[idKeyword].replace(/#$/, "") : null;
+      const taken = new Set([idOf(root), ...references.keys()]);
       for (const [name, referenced] of references) {
         // ajv applies one draft to all documents.
         const refuseIgnored = (keyword: string, value: JsonValue): void => {
@@ -99,10 +103,12 @@ export class JsonSchemaValidator {
           throw new Error(`${shortened(name)} uses "${keyword}", which ${draft} lacks: ${remedy}`);
         };
         const isLater = drafts.indexOf(draftOf(referenced) ?? draft) > drafts.indexOf(draft);
-        ajv.addSchema(
-          ajvDocumentOf(referenced, draft, anchors, isLater ? refuseIgnored : undefined) as AnySchema,
-          name,
-        );
+        const added = ajvDocumentOf(referenced, draft, anchors, isLater ? refuseIgnored : undefined);
+        // Two relative paths may reach one file, and ajv takes each `$id` once. The name then stands for the copy.
+        const id = idOf(added);
+        if (id !== null && id !== name && taken.has(id)) (added as JsonObject)[idKeyword] = `${id}?copy=${taken.size}`;
+        taken.add(idOf(added));
+        ajv.addSchema(added as AnySchema, name);
       }
       this.#validate = ajv.compile(root as AnySchema);
     } catch (cause) {
@@ -117,7 +123,7 @@ export class JsonSchemaValidator {
 
   /** `text` is that of a value whose numbers may have been rounded. @throws PayloadError */
   checkValue(value: JsonValue, sizeBytes: number, text: string | null = null): void {
-    this.#payload = { text, rounded: value, exactArrays: null };
+    this.#payload = text === null ? null : { text, rounded: value, exactArrays: null };
     this.#budget.start(sizeBytes, STEPS_MAX + Math.floor(sizeBytes / BYTES_PER_EXTRA_STEP));
     this.#patternStepsLeft = Math.min(PATTERN_BASE_STEPS + PATTERN_STEPS_PER_BYTE * sizeBytes, PATTERN_STEPS_MAX);
     try {
@@ -180,8 +186,8 @@ export class JsonSchemaValidator {
 
   /** Two 64-bit ids can be the same double. */
   #differInLastDigits(items: JsonValue[]): boolean {
-    const payload = this.#payload as Payload;
-    if (payload.text === null) return false;
+    const payload = this.#payload;
+    if (payload === null) return false;
     payload.exactArrays ??= pairArrays(payload.rounded, parseJson(payload.text), new Map());
     return areUnique(payload.exactArrays.get(items) as JsonValue[], this.#budget, exactText);
   }
@@ -210,7 +216,11 @@ export class JsonSchemaValidator {
       code: (context) => {
         const schema = context.parentSchema;
         const names = listing.reduce((sum, keyword) => sum + sizeOf(schema[keyword]), 0);
-        const isSized = sizeDependent.some((keyword) => schema[keyword] !== undefined);
+        // A closed object fails at its first other member, so it costs at most what its properties do.
+        const isClosed = schema.additionalProperties === false && schema.patternProperties === undefined;
+        const isSized = sizeDependent.some(
+          (keyword) => schema[keyword] !== undefined && !(isClosed && keyword === "additionalProperties"),
+        );
         charge(context, 1 + rulesWithoutKeywords(schema), names, isSized);
       },
     });

@@ -207,3 +207,16 @@ test.each([
 ])("a schema that ajv would misjudge is unusable: %s", (message, schema) => {
   expect(() => checker({ ...latest, ...schema })("[]")).toThrow(message);
 });
+
+test("two relative paths may reach one file that has an $id", () => {
+  const money = {
+    $id: "https://example.com/money.json",
+    $ref: "#/definitions/cents",
+    definitions: { cents: { type: "integer" } },
+  };
+  const schema = { properties: { total: { $ref: "money.json" }, line: { $ref: "lines/line.json" } } };
+  const line = { properties: { price: { $ref: "../money.json" } } };
+  const codec = testCodec("JSON", schema, { "money.json": money, "../money.json": money, "lines/line.json": line });
+  expect(codec.roundTrip('{"total":1,"line":{"price":2}}')).toBe('{"total":1,"line":{"price":2}}');
+  expect(() => codec.encode('{"line":{"price":"2"}}')).toThrow("field line.price: must be integer");
+});

@@ -17,10 +17,13 @@ export interface PayloadCodec {
   /** Null except for Protobuf. */
   readonly messageIndexes: readonly number[] | null;
   validate(bytes: Uint8Array, start: number, end: number): void;
-  /** In the typed style, the result may also hold Dates and Buffers. */
-  decode(bytes: Uint8Array, start: number, end: number, style: ValueStyle): JsonValue;
-  /** Either style also takes typed values. The result starts with `prefix`. */
-  encode(value: unknown, style: JsonStyle, prefix?: Uint8Array): Buffer;
+  /**
+   * In the typed style, the result may also hold Dates and Buffers. With `keepsUnknown`, a Protobuf message remembers
+   * the fields that the schema lacks.
+   */
+  decode(bytes: Uint8Array, start: number, end: number, style: ValueStyle, keepsUnknown?: boolean): JsonValue;
+  /** Either style also takes typed values. The result starts with `prefix`. `keepsUnknown` writes those fields too. */
+  encode(value: unknown, style: JsonStyle, prefix?: Uint8Array, keepsUnknown?: boolean): Buffer;
 }
 
 /** A Protobuf schema has a type for each message; the others have one, and ignore the indexes. */

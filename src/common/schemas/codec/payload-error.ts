@@ -24,6 +24,10 @@ export class PayloadError extends Error {
 /** The data may match its schema, but is too large or too deep to tell. */
 export class PayloadLimitError extends PayloadError {}
 
+/** Whether the data is known not to match. */
+export const isMismatch = (cause: unknown): boolean =>
+  cause instanceof PayloadError && !(cause instanceof PayloadLimitError);
+
 /** For a `catch` around a nested value: returns the cause, with one more step in its path. */
 export function within(cause: unknown, step: string | number): unknown {
   if (cause instanceof PayloadError) {

@@ -54,10 +54,14 @@ export class ProtobufCodec implements SchemaCodec {
     return this.at(indexes);
   }
 
-  /** Validates a payload, and checks that its values are few enough to be held in memory. @throws PayloadError */
-  checkForDecoding({ name }: PayloadCodec, bytes: Uint8Array, start: number, end: number): void {
+  /**
+   * Validates a payload, and checks that its values are few enough to be held in memory. With `isLenient`, it passes
+   * what a parser keeps without interpreting it. @throws PayloadError
+   */
+  checkForDecoding({ name }: PayloadCodec, bytes: Uint8Array, start: number, end: number, isLenient = false): void {
     this.#budget.start(end - start, VALUES_MAX);
-    this.#validator.check(this.#schema.types.get(name as string) as ProtobufMessage, bytes, start, end, this.#budget);
+    const message = this.#schema.types.get(name as string) as ProtobufMessage;
+    this.#validator.check(message, bytes, start, end, this.#budget, isLenient);
   }
 
   #create(message: ProtobufMessage, messageIndexes: readonly number[]): PayloadCodec {
@@ -68,11 +72,12 @@ export class ProtobufCodec implements SchemaCodec {
       name,
       messageIndexes,
       validate: (bytes, start, end) => this.#validator.check(message, bytes, start, end, null),
-      decode: (bytes, start, end, style) =>
-        this.#prepared().reader.decode(typeOf(), bytes, start, end, style, () =>
-          this.checkForDecoding(codec, bytes, start, end),
+      decode: (bytes, start, end, style, keepsUnknown = false) =>
+        this.#prepared().reader.decode(typeOf(), bytes, start, end, style, keepsUnknown, () =>
+          this.checkForDecoding(codec, bytes, start, end, true),
         ),
-      encode: (value, _style, prefix) => this.#prepared().writer.encode(typeOf(), value, prefix),
+      encode: (value, _style, prefix, keepsUnknown = false) =>
+        this.#prepared().writer.encode(typeOf(), value, prefix, keepsUnknown),
     };
     this.#codecs.set(message, codec);
     return codec;

@@ -74,6 +74,9 @@ export function wellKnownOf(type: ValueType): WellKnown | null {
   return fields.join(" ") === known[1] ? known[0] : null;
 }
 
+/** Beside `@type`, the member of an Any whose content is not decoded. No field can have this name. */
+export const ANY_BYTES = "@bytes";
+
 export const isMessage = (type: ValueType): type is DescMessage => typeof type === "object" && type.kind === "message";
 
 export const isNullValue = (type: ValueType): boolean =>

@@ -1,6 +1,7 @@
 /**
  * Decodes Protobuf's binary encoding in one pass. Each message gets its reader once, at its first use. It rejects what
- * protobuf-validator.ts rejects, but leaves it to that walk to name the field.
+ * a lenient walk of protobuf-validator.ts rejects, but leaves it to that walk to name the field. A value that has no
+ * JSON form gets one from which the writer can restore it.
  */
 import { create, type DescEnum, type DescMessage, fromBinary, ScalarType, toBinary, toJson } from "@bufbuild/protobuf";
 import { asBuffer, BinaryInput } from "./binary-input.ts";
@@ -9,8 +10,9 @@ import { generate, literal, literalKey } from "./generate.ts";
 import { doubleValue, floatValue, type JsonObject, type JsonValue, narrowed, setMember } from "./json-value.ts";
 import { Budget, DEPTH_MAX, tooDeep, VALUES_MAX } from "./limits.ts";
 import type { ValueStyle } from "./payload-codec.ts";
-import { PayloadError, shortened } from "./payload-error.ts";
+import { isMismatch, PayloadError } from "./payload-error.ts";
 import {
+  ANY_BYTES,
   asPayloadError,
   END_GROUP,
   FIXED32,
@@ -27,6 +29,7 @@ import {
   wellKnownOf,
   wireTypeOf,
 } from "./protobuf-descriptors.ts";
+import { rememberUnknownFields, type UnknownField, unknownFieldsOf } from "./protobuf-unknown-fields.ts";
 
 interface MessageReader {
   /** Reads to the input's end, or to `endTag` in a group. `depth` counts the messages around it. */
@@ -47,6 +50,7 @@ const input = new BinaryInput();
 const budget = new Budget();
 /** Validates that payload, unless it has passed already. */
 let checkPayload: (() => void) | null = null;
+let isKeepingUnknown = false;
 
 /** A singular message that occurs twice is the merger of both. Writers do that rarely, by joining two payloads. */
 class RepeatedMessage extends PayloadError {}
@@ -67,10 +71,12 @@ export class ProtobufReader {
     start: number,
     end: number,
     style: ValueStyle,
+    keepsUnknown: boolean,
     check: () => void,
   ): JsonValue {
     budget.start(end - start, VALUES_MAX);
     checkPayload = check;
+    isKeepingUnknown = keepsUnknown;
     try {
       return readMerged(type, this.#valueReader(type, style), asBuffer(bytes), start, end, 0) as JsonValue;
     } finally {
@@ -107,24 +113,34 @@ export class ProtobufReader {
       case "Duration":
       case "FieldMask":
       case "Timestamp":
-        return from<JsonObject>("typed", (fields) => asPayloadError(() => toJson(type, create(type, fields))));
+        return from<JsonObject>("typed", (fields) => textOrFields(type, fields, style));
       default:
         return from<JsonObject>(style, (fields) => {
           for (const name in fields) return fields[name];
-          throw new PayloadError(`a ${type.typeName} has no value`);
+          // A Value without a kind. Google's JSON has null for it, which would be written as another message.
+          return style === "typed" ? Buffer.alloc(0) : null;
         });
     }
   }
 
+  /** Google's parser does not look into an Any, so one of another file, or with invalid content, stays bytes. */
   #any(url: string, content: Buffer, style: ValueStyle, depth: number): unknown {
-    if (url === "") return {};
-    const type = this.#descriptors.message(url);
-    if (type === undefined) throw new PayloadError(`the schema does not have the type ${shortened(url)} of an Any`);
+    if (url === "" && content.length === 0) return {};
     budget.spend(content.length >> 6);
-    const isWrapped = wellKnownOf(type) !== null && wellKnownOf(type) !== "Decimal";
-    const reader = isWrapped ? this.#valueReader(type, style) : this.#fieldsReader(type, style);
-    const value = readAside(() => readMerged(type, reader, content, 0, content.length, depth));
-    return isWrapped ? { "@type": url, value } : { "@type": url, ...(value as JsonObject) };
+    const type = this.#descriptors.message(url);
+    if (type !== undefined) {
+      const isWrapped = wellKnownOf(type) !== null && wellKnownOf(type) !== "Decimal";
+      const reader = isWrapped ? this.#valueReader(type, style) : this.#fieldsReader(type, style);
+      try {
+        const value = readAside(() => readMerged(type, reader, content, 0, content.length, depth));
+        return isWrapped
+          ? { "@type": url, value }
+          : copyUnknownFields(value, { "@type": url, ...(value as JsonObject) }, type);
+      } catch (cause) {
+        if (!isMismatch(cause)) throw cause;
+      }
+    }
+    return { "@type": url, [ANY_BYTES]: style === "typed" ? content : content.toString("base64") };
   }
 
   #prepareFields(type: DescMessage, style: ValueStyle): MessageReader["read"] {
@@ -143,10 +159,17 @@ export class ProtobufReader {
         enter,
         narrow,
         setMember,
-        skip(tag: number, depth: number): void {
+        skip(tag: number, depth: number, unknown: UnknownField[] | undefined): UnknownField[] | undefined {
           if (numbers.has(tag >>> 3)) throw new PayloadError(`the field ${tag >>> 3} has another wire type`);
+          const start = input.at;
           skipField(tag, depth);
+          if (!isKeepingUnknown) return undefined;
+          budget.spend(1);
+          const fields = unknown ?? [];
+          fields.push([tag, new Uint8Array(input.bytes.subarray(start, input.at))]);
+          return fields;
         },
+        remember: (result: object, unknown: UnknownField[]) => rememberUnknownFields(result, type.typeName, unknown),
         repeated: () => new RepeatedMessage("an extension that is a message occurs twice"),
         missing: (at: number) => new PayloadError("is required, but missing", [members[at]!.name]),
       },
@@ -270,15 +293,16 @@ function messageSource(
   const slots = isWide ? [`slots = new Array(${count})`] : Array.from({ length: count }, (_, at) => slot(at));
   const source = `(depth, endTag) => {
     enter(++depth, ${1 + members.length});
-    let ${["value", "outerEnd", ...slots].join(", ")};
+    let ${["value", "outerEnd", "unknown", ...slots].join(", ")};
     while (input.at < input.end || endTag !== ${NO_GROUP}) {
       const tag = input.varint();
       switch (${isWide ? "caseOfTag.get(tag)" : "tag"}) { ${cases.join("\n")} }
       if (tag === endTag && endTag !== ${NO_GROUP}) break;
-      skip(tag, depth);
+      unknown = skip(tag, depth, unknown);
     }
     const result = { ${leading.map((member, at) => `${literalKey(nameOf(member))}: ${resultOf(member, at)}`).join(", ")} };
     ${assignments.join("\n")}
+    if (unknown !== undefined) remember(result, unknown);
     return result;
   }`;
   return { source, caseOfTag };
@@ -297,9 +321,19 @@ function readMerged(
     input.open(bytes, start, end);
     return reader.read(depth, NO_GROUP);
   } catch (cause) {
+    // The invalid content of an Any is no fault of the payload.
+    if (depth > 0 && !(cause instanceof RepeatedMessage)) throw cause;
     const check = checkPayload;
     checkPayload = null;
-    if (cause instanceof PayloadError) check?.();
+    try {
+      if (cause instanceof PayloadError) check?.();
+    } catch (failure) {
+      // An Any passes over this failure, so the payload's own reader has to get it too.
+      checkPayload = () => {
+        throw failure;
+      };
+      throw failure;
+    }
     if (!(cause instanceof RepeatedMessage)) throw cause;
   }
   const merged = asPayloadError(() => toBinary(type, fromBinary(type, bytes.subarray(start, end))));
@@ -310,9 +344,36 @@ function readMerged(
 /** Lets `read` open other bytes, and then returns to the payload. */
 function readAside(read: () => unknown): unknown {
   const { bytes, at, end } = input;
-  const value = read();
-  input.open(bytes, at, end);
-  return value;
+  try {
+    return read();
+  } finally {
+    input.open(bytes, at, end);
+  }
+}
+
+function copyUnknownFields(from: unknown, to: object, { typeName }: DescMessage): object {
+  const fields = isKeepingUnknown ? unknownFieldsOf(from, typeName) : [];
+  if (fields.length > 0) rememberUnknownFields(to, typeName, fields);
+  return to;
+}
+
+/** The JSON form is a text, which cannot hold the year 10000, or a path such as `address_line_1`. */
+function textOrFields(type: DescMessage, fields: JsonObject, style: ValueStyle): unknown {
+  try {
+    const text = toJson(type, create(type, fields));
+    // The library prints the nanoseconds of a Duration whatever their size and sign.
+    if (
+      typeof fields.nanos !== "number" ||
+      (Math.abs(fields.nanos) < 1e9 && Number(fields.seconds) * fields.nanos >= 0) ||
+      type.name === "Timestamp"
+    )
+      return text;
+  } catch {
+    // The fields hold any value.
+  }
+  const { seconds } = fields;
+  if (typeof seconds !== "bigint" || style === "typed") return fields;
+  return { ...fields, seconds: style === "plain" ? narrowed(seconds) : String(seconds) };
 }
 
 /** What `read` makes of zeros is the default of its type, in its style. An object is built anew for each use. */
@@ -358,12 +419,10 @@ function skipField(tag: number, depth: number): void {
 }
 
 function enumReader(type: DescEnum): ReadValue {
-  const [{ open, value: byNumber }, isNull] = [type, isNullValue(type)];
+  const [{ value: byNumber }, isNull] = [type, isNullValue(type)];
   return () => {
     const number = input.int32();
-    const name = byNumber[number]?.name;
-    if (name === undefined && !open) throw new PayloadError(`${number} is not a value of its enum`);
-    return isNull ? null : (name ?? number);
+    return isNull ? null : (byNumber[number]?.name ?? number);
   };
 }
 

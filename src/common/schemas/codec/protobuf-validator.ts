@@ -5,7 +5,7 @@
 import type { ProtobufField, ProtobufMessage, ProtobufSchema } from "../protobuf/types.ts";
 import { BinaryInput, bufferOf } from "./binary-input.ts";
 import { type Budget, checkSize, DEPTH_MAX, tooDeep } from "./limits.ts";
-import { PayloadError, within } from "./payload-error.ts";
+import { isMismatch, PayloadError, within } from "./payload-error.ts";
 import { END_GROUP, FIXED32, FIXED64, LENGTH, START_GROUP, VARINT } from "./protobuf-descriptors.ts";
 
 const NO_GROUP = 0;
@@ -48,14 +48,26 @@ export class ProtobufValidator {
   readonly #enumValues = new Map<object, ReadonlySet<number>>();
   readonly #types: ProtobufSchema["types"];
   #budget: Budget | null = null;
+  #isLenient = false;
 
   constructor({ types }: ProtobufSchema) {
     this.#types = types;
   }
 
-  /** `budget` is charged for the values that decoding would build. @throws PayloadError */
-  check(message: ProtobufMessage, bytes: Uint8Array, start: number, end: number, budget: Budget | null): void {
+  /**
+   * `budget` is charged for the values that decoding would build. With `isLenient`, any number passes for a closed enum,
+   * and any content for an Any. @throws PayloadError
+   */
+  check(
+    message: ProtobufMessage,
+    bytes: Uint8Array,
+    start: number,
+    end: number,
+    budget: Budget | null,
+    isLenient = false,
+  ): void {
     checkSize(end - start);
+    this.#isLenient = isLenient;
     this.#budget = budget;
     this.#input.open(bytes, start, end);
     try {
@@ -116,7 +128,7 @@ export class ProtobufValidator {
       const outerEnd = wireType === LENGTH ? this.#enter() : input.end;
       this.#message(field.layout, wireType === LENGTH ? NO_GROUP : number, depth + 1);
       input.end = outerEnd;
-    } else if (field.values !== null) {
+    } else if (field.values !== null && !this.#isLenient) {
       const value = input.int32();
       if (!field.values.has(value)) throw new PayloadError(`${value} is not a value of its enum`);
     } else this.#skip(wireType, number, depth);
@@ -168,7 +180,11 @@ export class ProtobufValidator {
       const type = this.#types.get(url.slice(url.lastIndexOf("/") + 1));
       input.at = valueAt;
       this.#enter();
-      if (type?.kind === "message") this.#message(this.#layoutOf(type), NO_GROUP, depth + 1);
+      try {
+        if (type?.kind === "message") this.#message(this.#layoutOf(type), NO_GROUP, depth + 1);
+      } catch (cause) {
+        if (!this.#isLenient || !isMismatch(cause)) throw cause;
+      }
     }
     input.open(bytes, end, end);
   }

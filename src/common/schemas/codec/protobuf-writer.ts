@@ -14,6 +14,7 @@ import { isNumber, isObject, type JsonObject, memberOf, mismatch, roughSize, set
 import { Budget, checkSize, DEPTH_MAX, tooDeep, VALUES_MAX } from "./limits.ts";
 import { PayloadError, shortened, within } from "./payload-error.ts";
 import {
+  ANY_BYTES,
   asPayloadError,
   END_GROUP,
   isMessage,
@@ -27,7 +28,8 @@ import {
   wellKnownOf,
   wireTypeOf,
 } from "./protobuf-descriptors.ts";
-import { isBytes, isDate, timeOf } from "./typed-values.ts";
+import { hasSeenUnknownFields, unknownFieldsOf } from "./protobuf-unknown-fields.ts";
+import { isBytes, isDate } from "./typed-values.ts";
 
 interface MessageWriter {
   /** Writes the fields, without a length. `depth` counts the messages around it. */
@@ -40,6 +42,8 @@ type WriteValue = (value: unknown, depth: number) => boolean;
 /** Of the years 1 to 9999, which a Timestamp may have. */
 const [TIMESTAMP_MS_MIN, TIMESTAMP_MS_MAX] = [-62_135_596_800_000, 253_402_300_799_999];
 const budget = new Budget();
+/** One payload is written at a time, without a wait. */
+const payload = { hasUnknown: false };
 
 export class ProtobufWriter {
   readonly #descriptors: ProtobufDescriptors;
@@ -51,7 +55,8 @@ export class ProtobufWriter {
   }
 
   /** @throws PayloadError */
-  encode(type: DescMessage, value: unknown, prefix?: Uint8Array): Buffer {
+  encode(type: DescMessage, value: unknown, prefix: Uint8Array | undefined, keepsUnknown: boolean): Buffer {
+    payload.hasUnknown = keepsUnknown && hasSeenUnknownFields();
     output.begin();
     if (prefix !== undefined) output.raw(prefix);
     budget.startUnmeasured((sizeMax) => roughSize(value, sizeMax), VALUES_MAX);
@@ -106,19 +111,38 @@ export class ProtobufWriter {
     if (!isObject(value)) throw mismatch("an object (google.protobuf.Any)", value);
     if (Object.keys(value).length === 0) return;
     const { "@type": url, ...content } = value;
-    const type = typeof url === "string" ? this.#descriptors.message(url) : undefined;
-    if (type === undefined) throw mismatch("the URL of a type that the schema has", url);
-    const isWrapped = wellKnownOf(type) !== null && wellKnownOf(type) !== "Decimal";
-    const extra = isWrapped ? Object.keys(content).find((name) => name !== "value") : undefined;
+    const isBytesOnly = typeof url === "string" && content[ANY_BYTES] !== undefined;
+    const type = typeof url === "string" && !isBytesOnly ? this.#descriptors.message(url) : undefined;
+    if (type === undefined && !isBytesOnly)
+      throw mismatch(`the URL of a type that the schema has, or the content's bytes in "${ANY_BYTES}"`, url);
+    const isWrapped = type !== undefined && wellKnownOf(type) !== null && wellKnownOf(type) !== "Decimal";
+    const only = isBytesOnly ? ANY_BYTES : isWrapped ? "value" : null;
+    const extra = only === null ? undefined : Object.keys(content).find((name) => name !== only);
     if (extra !== undefined) throw new PayloadError("is not in the schema", [extra]);
+    const urlAt = output.length;
     output.varint(tagOf(1, LENGTH));
-    writeString(url);
+    if (writeString(url)) output.length = urlAt;
     const tagAt = output.length;
     output.varint(tagOf(2, LENGTH));
+    if (type === undefined) {
+      if (writeBytes(content[ANY_BYTES])) output.length = tagAt;
+      return;
+    }
     const start = output.beginSized();
     if (isWrapped) this.#valueWriter(type).write(content.value, depth);
     else this.#fieldsWriter(type).write(content, depth);
+    if (payload.hasUnknown) this.#writeUnknown(value, type);
     if (output.endSized(start) === 0) output.length = tagAt;
+  }
+
+  /** A later version may know such a field. Then a value that the application has given it goes first. */
+  #writeUnknown(value: unknown, type: DescMessage): void {
+    for (const [tag, bytes] of unknownFieldsOf(value, type.typeName)) {
+      const name = type.fields.find(({ number }) => number === tag >>> 3)?.name;
+      if (name !== undefined && memberOf(value as JsonObject, name) !== undefined) continue;
+      output.varint(tag);
+      output.raw(bytes);
+    }
   }
 
   #prepareFields(type: DescMessage): MessageWriter["write"] {
@@ -144,6 +168,8 @@ export class ProtobufWriter {
       checkOneofs(value: JsonObject): void {
         for (const [oneof, choices] of oneofs) checkOneof(oneof as string, choices, value);
       },
+      payload,
+      writeUnknown: (value: unknown): void => this.#writeUnknown(value, type),
       missing: () => new PayloadError("is required, but missing"),
       inField: (cause: unknown, index: number): unknown => within(cause, names[index] as string),
     };
@@ -163,11 +189,13 @@ export class ProtobufWriter {
       scope,
       `(value, depth) => {
         enter(++depth, ${1 + members.length});
+        const given = value;
         if (value?.constructor !== Object) value = ownMembers(value);
         let index = 0, member, start;
         for (const name in value) if (name !== names[index++] && !known.has(name)) { value = renamed(value); break; }
         ${oneofs.length === 0 ? "" : "checkOneofs(value);"}
         try { ${statements.join("\n")} } catch (cause) { throw inField(cause, index); }
+        if (payload.hasUnknown) writeUnknown(given);
       }`,
     );
   }
@@ -308,13 +336,15 @@ function timestampFields(value: unknown): unknown {
   // The library takes February 30 for a day in March.
   if (typeof value === "string" && Number.isNaN(parseIsoTime(value))) throw mismatch("a time in RFC 3339", value);
   if (!isDate(value)) return null;
-  const ms = timeOf(value) as number;
+  const ms = value.getTime();
   if (!(ms >= TIMESTAMP_MS_MIN && ms <= TIMESTAMP_MS_MAX)) throw mismatch("a Date of the years 1 to 9999", value);
   const seconds = Math.floor(ms / 1_000);
   return { seconds, nanos: (ms - 1_000 * seconds) * 1e6 };
 }
 
+/** The reader returns the fields themselves for a value that has no text. */
 function fieldsOfText(type: DescMessage, value: unknown): unknown {
+  if (isObject(value) && type.fields.every(({ name }) => Object.hasOwn(value, name))) return value;
   if (typeof value !== "string") throw mismatch(`a string (${type.typeName})`, value);
   const { $typeName: _, ...fields } = asPayloadError(() => fromJson(type, value));
   return fields;
@@ -327,7 +357,9 @@ function valueFields(value: unknown): unknown {
   if (typeof value === "boolean") return { bool_value: value };
   if (Array.isArray(value)) return { list_value: value };
   if (isObject(value)) return { struct_value: value };
-  if (isNumber(value) && Number.isFinite(floatingPointOf(value, "double"))) return { number_value: value };
+  if (isNumber(value)) return { number_value: value };
+  // The reader returns that for a Value without a kind.
+  if (isBytes(value) && value.length === 0) return {};
   throw mismatch("a JSON value", value);
 }
 
@@ -336,7 +368,8 @@ function enumWriter(type: DescEnum): WriteValue {
   if (isNullValue(type)) numbers.set(null, 0);
   return (value) => {
     const number = numbers.get(value) ?? (isNumber(value) ? int32Of(value, true) : undefined);
-    if (number !== undefined && (type.open || type.value[number] !== undefined)) return writeSigned(number);
+    // Also for a closed enum, whose value may be that of a later version.
+    if (number !== undefined) return writeSigned(number);
     const names = type.values.slice(0, 50).map(({ name }) => name);
     throw mismatch(`one of ${shortened(names.join(", "))}`, value);
   };

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { parse } from "protobufjs";
-import { testCodec } from "./testing/codecs.ts";
+import { codecOf } from "./schema-codec.ts";
+import { registered, testCodec } from "./testing/codecs.ts";
 
 const ORDER = `syntax = "proto3"; package shop;
   message Order {
@@ -119,4 +120,40 @@ test("an extension keeps all 64 bits, and a decimal its scale", () => {
   const priced = `syntax = "proto3"; import "confluent/type/decimal.proto";
     message A { confluent.type.Decimal d = 1; int32 i = 2; double f = 3; }`;
   expect(testCodec("PROTOBUF", priced).roundTrip('{"d":12.50,"i":1.0,"f":2.50}')).toBe('{"d":12.50,"i":1,"f":2.5}');
+});
+
+const WELL_KNOWN = ["any", "duration", "field_mask", "struct", "timestamp"];
+const ENVELOPE = `syntax = "proto2"; ${WELL_KNOWN.map((name) => `import "google/protobuf/${name}.proto";`).join("")}
+  message M {
+    optional google.protobuf.Any any = 1; optional google.protobuf.Timestamp at = 2;
+    optional google.protobuf.Value v = 3;
+    optional google.protobuf.FieldMask mask = 4; optional google.protobuf.Duration took = 5; repeated E e = 6;
+    optional M inner = 7; optional string text = 8; enum E { X = 0; }
+  }`;
+
+test.each([
+  ["an Any of another file", "0a09 0a03782f59 1202 0801", { any: { "@type": "x/Y", "@bytes": Buffer.of(8, 1) } }],
+  ["an Any with invalid content", "0a08 0a03782f4d 1201 ff", { any: { "@type": "x/M", "@bytes": Buffer.of(255) } }],
+  ["an Any without a URL", "0a03 1201 07", { any: { "@type": "", "@bytes": Buffer.of(7) } }],
+  ["the year 10000", "1207 088083d1ffaf07", { at: { seconds: 253402300800n, nanos: 0 } }],
+  ["a Value without a kind", "1a00", { v: Buffer.alloc(0) }],
+  ["a Value that is NaN", "1a09 11000000000000f87f", { v: Number.NaN }],
+  ["a path with a digit", "2205 0a03615f31", { mask: { paths: ["a_1"] } }],
+  ["a Duration with two signs", "2a0d 0801 10ffffffffffffffffff01", { took: { seconds: 1n, nanos: -1 } }],
+  ["a later value of a closed enum", "3000 3005", { e: ["X", 5] }],
+  ["unknown fields", "3a02 7801 7a0161", { inner: { e: [] } }],
+  ["unknown fields in an Any", "0a09 0a03782f4d 1202 7801", { any: { "@type": "x/M", e: [] } }],
+])("%s is read, and written again unchanged", (_name, hex, expected) => {
+  const codec = codecOf(registered("PROTOBUF", ENVELOPE)).at([0]);
+  const bytes = Buffer.from(hex.replaceAll(" ", ""), "hex");
+  const value = codec.decode(bytes, 0, bytes.length, "typed", true);
+  expect(value).toStrictEqual({ e: [], ...expected });
+  expect(codec.encode(value, "plain", undefined, true)).toEqual(bytes);
+  for (const style of ["plain", "standard"]) codec.encode(codec.decode(bytes, 0, bytes.length, style), style);
+});
+
+test("an Any that stays bytes hides no fault of the message around it", () => {
+  const codec = testCodec("PROTOBUF", ENVELOPE);
+  expect(() => codec.decode("0a08 0a03782f4d 1201 ff 4201ff")).toThrow("field text: the text is not valid UTF-8");
+  expect(() => codec.decode("0a0b 0a03782f4d 1204 3a003a00 4201ff")).toThrow("field text:");
 });

@@ -32,8 +32,8 @@ export class RecordEncoder {
   }
 
   /** @throws PayloadError, UnusableSchemaError */
-  encode(value: unknown): Buffer {
-    return this.#codec.encode(value, this.#style, this.#prefix);
+  encode(value: unknown, keepsUnknown = false): Buffer {
+    return this.#codec.encode(value, this.#style, this.#prefix, keepsUnknown);
   }
 }
 

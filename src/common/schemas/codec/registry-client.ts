@@ -89,6 +89,12 @@ export class RegistryClient implements SchemaSource {
     return found && this.#resolved(found);
   }
 
+  /** A version as it was registered, with its references. */
+  async definition(subject: string, version: number | "latest"): Promise<NewSchema | null> {
+    const found = await this.#schemaAt(`${subjectPath(subject)}/versions/${version}`);
+    return found && { schemaType: found.schemaType ?? "AVRO", schema: found.schema, references: found.references };
+  }
+
   /** Returns the id, also of a schema that the subject already has. */
   async register(subject: string, schema: NewSchema, normalize = false): Promise<number> {
     const path = `${subjectPath(subject)}/versions?normalize=${normalize}`;

@@ -39,7 +39,10 @@ function check(schemaType, { schema, typed }, random) {
     const invalid = failureOf(() => codec.validate(changed, 0, changed.length));
     const undecodable = failureOf(() => decode(changed, "standard"));
     failureOf(() => decode(changed, "typed"));
-    if (invalid !== null) expect(undecodable, `${schema} ${changed.toString("hex")}`).toBe(invalid);
+    // Only validation looks for an enum's value, and into an Any.
+    const isKept =
+      schemaType === "PROTOBUF" && (/is not a value of its enum/.test(invalid) || /protobuf\.Any/.test(schema));
+    if (invalid !== null && !isKept) expect(undecodable, `${schema} ${changed.toString("hex")}`).toBe(invalid);
   }
 }
 

@@ -11,6 +11,7 @@ import { randomAvro } from "./testing/random-avro.ts";
 const NOON = new Date("2030-01-31T12:00:00.123Z");
 const logical = (type, logicalType) => ({ type, logicalType });
 const MILLIS = logical("long", "timestamp-millis");
+const UUID = { type: "fixed", name: "Id", size: 16, logicalType: "uuid" };
 const PRICE = { type: "bytes", logicalType: "decimal", precision: 9, scale: 2 };
 
 /** Through a schema whose one field has this type. */
@@ -43,6 +44,12 @@ test.each([
   ["AVRO", logical("long", "timestamp-micros"), NOON, BigInt(NOON.getTime()) * 1_000n],
   ["AVRO", logical("long", "timestamp-nanos"), NOON, BigInt(NOON.getTime()) * 1_000_000n],
   ["AVRO", logical("int", "date"), -1, new Date("1969-12-31")],
+  ["AVRO", ["null", MILLIS], "2030-01-31T13:00:00+01:00", new Date("2030-01-31T12:00:00Z")],
+  ["AVRO", logical("long", "timestamp-micros"), "1970-01-01T00:00:01.000002Z", 1_000_002n],
+  ["AVRO", logical("int", "date"), "2030-01-31", new Date("2030-01-31")],
+  ["AVRO", MILLIS, "+010000-01-01T00:00:00.000Z", new Date("+010000-01-01T00:00:00Z")],
+  ["AVRO", UUID, "123E4567-E89B-12D3-A456-426614174000", "123e4567-e89b-12d3-a456-426614174000"],
+  ["AVRO", ["null", UUID], Buffer.alloc(16), "00000000-0000-0000-0000-000000000000"],
   ["PROTOBUF", "uint64", "18446744073709551615", 2n ** 64n - 1n],
   ["PROTOBUF", "int64", undefined, 0n],
   ["PROTOBUF", "int32", "7", 7],
@@ -70,6 +77,9 @@ test.each([
   ["AVRO", MILLIS, new Date(Number.NaN), "expected a valid Date"],
   ["AVRO", MILLIS, 2n ** 63n - 1n, "field f: 9223372036854775807 ms is beyond the range of a Date"],
   ["AVRO", logical("int", "date"), NOON, "expected a Date at midnight UTC"],
+  ["AVRO", MILLIS, "2030-01-31T12:00:00", "expected a time with its zone"],
+  ["AVRO", MILLIS, "2030-02-30T12:00:00Z", "expected a time that exists"],
+  ["AVRO", MILLIS, "2030-01-31T12:00:00.0001Z", "expected a time in whole milliseconds"],
   ["AVRO", PRICE, new Decimal("1.005"), "2 of them after the point, found 1.005"],
   ["AVRO", PRICE, Buffer.of(1), "expected a decimal"],
   ["AVRO", { type: "map", values: "int" }, new Map([["a", 1]]), "expected an object, found a Map"],

@@ -20,13 +20,7 @@ export const builtInNameOf = (value: object): string => tagOf(value).slice("[obj
 /** Null beyond the range of a Date. */
 export const dateAt = (ms: number): Date | null => (Math.abs(ms) <= DATE_MS_MAX ? new Date(ms) : null);
 
-/** Of a Date, or of the text that `JSON.stringify` makes of one. NaN for an invalid Date, and null for other values. */
-export function timeOf(value: unknown): number | null {
-  if (typeof value === "object") return isDate(value) ? value.getTime() : null;
-  if (typeof value !== "string" || !value.endsWith("Z")) return null;
-  const date = new Date(value);
-  return date.toJSON() === value ? date.getTime() : null;
-}
+export const uuidText = (hex: string): string => hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 
 /**
  * About the length of the value's JSON, if it is only what `JSON.parse` returns, so that `JSON.stringify` loses nothing
