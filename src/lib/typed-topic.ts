@@ -1,6 +1,7 @@
 /** A topic with the serdes of its keys and values, which are those of `odradek/streams`. */
 import type { Message } from "../client/api/types/producer.ts";
 import { type Encoding, encodings, watchTopic } from "../client/typed-encodings.ts";
+import { partOfHeader, withoutSchemaHeaders } from "../streams/schema-headers.ts";
 import { hooksOf } from "../streams/serde-hooks.ts";
 import {
   deserialize,
@@ -24,6 +25,12 @@ export type TypedMessage<Key, Value> = Omit<Message, "key" | "value"> & {
 /** A message with its key and value as bytes. */
 export type EncodedMessage = Omit<Message, "key" | "value"> & { key: Uint8Array | null; value: Uint8Array | null };
 
+/** A received message, from a consumer or from the test broker. */
+export interface ReceivedMessage extends Pick<EncodedMessage, "key" | "value"> {
+  /** They may have the schema ids of the key and the value. */
+  readonly headers?: Readonly<Record<string, unknown>> | undefined;
+}
+
 /** A topic with the serdes of its keys and values. Create one with `typedTopic`. */
 export interface TypedTopic<Key, Value> {
   /** The topic's name. */
@@ -31,7 +38,7 @@ export interface TypedTopic<Key, Value> {
   /** Encodes messages, and returns the argument of `send` or an entry of `sendBatch`. */
   encode(messages: readonly TypedMessage<Key, Value>[]): Promise<{ topic: string; messages: EncodedMessage[] }>;
   /** Decodes the key and value of a received message. */
-  decode(message: Pick<EncodedMessage, "key" | "value">): Promise<{ key: Key | null; value: Value | null }>;
+  decode(message: ReceivedMessage): Promise<{ key: Key | null; value: Value | null }>;
 }
 
 /** Pairs a topic with its serdes. Keys and values are strings unless a serde says otherwise. */
@@ -74,6 +81,23 @@ export function typedTopic<Key = string, Value = string>(
   };
 }
 
+/** Puts the schema id of a header before its key or value. */
+function framed(pair: SerdePair, message: ReceivedMessage): Pick<EncodedMessage, "key" | "value"> {
+  const { key, value, headers } = message;
+  if (headers?.__key_schema_id === undefined && headers?.__value_schema_id === undefined) return message;
+  const listed = Object.entries(headers).flatMap(([name, all]) =>
+    [all].flat().map((each) => ({ key: name, value: ArrayBuffer.isView(each) ? (each as Uint8Array) : null })),
+  );
+  return withoutSchemaHeaders(pair, { key, value, headers: listed });
+}
+
+/** The application may pass on the headers of a received message. */
+function dropSchemaHeaders(pair: SerdePair, message: EncodedMessage): void {
+  const { headers } = message;
+  if (headers?.__key_schema_id === undefined && headers?.__value_schema_id === undefined) return;
+  message.headers = Object.fromEntries(Object.entries(headers).filter(([name]) => partOfHeader(pair, name) === null));
+}
+
 function withSerdes<Key, Value>(topic: string, keySerde: Serde<Key>, valueSerde: Serde<Value>): TypedTopic<Key, Value> {
   const pair: SerdePair = { keySerde, valueSerde };
   /** Opens the serdes once. After a failure, such as an unreachable registry, the next call tries again. */
@@ -106,11 +130,13 @@ function withSerdes<Key, Value>(topic: string, keySerde: Serde<Key>, valueSerde:
         const message = { key: null, ...each } as EncodedMessage;
         message.key = serialize(keySerde, each.key, topic);
         message.value = serialize(valueSerde, each.value, topic);
+        if (each.headers !== undefined) dropSchemaHeaders(pair, message);
         return message;
       });
       return { topic, messages };
     },
-    async decode({ key, value }) {
+    async decode(message) {
+      const { key, value } = framed(pair, message);
       const opening = openToRead();
       if (opening !== undefined) await opening;
       const loading = loadRecord(pair, topic, key, value);

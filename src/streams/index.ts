@@ -3,6 +3,7 @@
 import "../../base/supported-runtime.ts";
 
 export { Decimal, type DecimalInput, type DecimalRounding } from "../common/numbers/decimal-number.ts";
+export type { RegistryClientOptions } from "../common/schemas/codec/registry-client.ts";
 export { type ClientFile, readClientFile } from "./client-file.ts";
 export type { BranchedKStream } from "./dsl/branched.ts";
 export { type Consumed, StreamsBuilder, type TableOptions } from "./dsl/builder.ts";

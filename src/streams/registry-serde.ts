@@ -2,10 +2,12 @@
  * Avro, Protobuf and JSON Schema in Confluent's framing. The subject of a topic is TOPIC-key or TOPIC-value.
  *
  * What the application reads back must mean what it wrote. So a value in an internal topic keeps the schema that it
- * was read with, and a key has one encoding whatever its version (registry/key-encoding.ts).
+ * was read with, any value keeps its type (registry/origins.ts), and a key has one encoding whatever its version
+ * (registry/key-encoding.ts).
  */
 
 import { messageOf } from "../../base/message-of.ts";
+import { describeKey, MAGIC_GUID, type SchemaKey, schemaKeyAt } from "../common/schemas/codec/framing.ts";
 import type { JsonValue } from "../common/schemas/codec/json-value.ts";
 import { explain } from "../common/schemas/codec/payload-error.ts";
 import {
@@ -16,6 +18,7 @@ import {
 import { int32 } from "./bytes.ts";
 import { StreamsError, UnavailableError } from "./errors.ts";
 import { KeyEncoding, valueKeyEncoder, withLaterFields } from "./registry/key-encoding.ts";
+import { type Origin, originOf, refuseAmbiguous, versionsKeepingType, withOrigin } from "./registry/origins.ts";
 import type { ReaderSchema } from "./registry/reader-schema.ts";
 import type { SchemaVersion } from "./registry/schema-version.ts";
 import { Subjects } from "./registry/subjects.ts";
@@ -34,7 +37,7 @@ export interface RegistrySerdeOptions extends RegistryClientOptions {
   readonly schemaType?: "AVRO" | "PROTOBUF" | "JSON";
   /** The registered schemas that `schema` imports. */
   readonly references?: readonly { readonly name: string; readonly subject: string; readonly version: number }[];
-  /** The Protobuf message to write. Default: the file's first. */
+  /** The Protobuf message to write. Default: the one that the value was read as, or else the file's first. */
   readonly message?: string;
 }
 
@@ -70,8 +73,10 @@ export class RegistrySerde<T> implements Serde<T> {
   readonly #exampleKeys = new Map<string, JsonValue | undefined>();
   /** By source topic: the key schema that it had when the application first started. */
   readonly #firstSchemas = new Map<string, SchemaVersion>();
-  /** The schema of each decoded object, so that one that passes through is written as it was read. */
-  readonly #origins = new WeakMap<object, SchemaVersion>();
+  /** Of the records that it has decoded, by their version and message. */
+  readonly #origins = new Map<SchemaVersion, Origin>();
+  /** The Protobuf messages that it has read as keys from the application's inputs, and as values. */
+  readonly #messages: Record<Part, Set<string>> = { key: new Set(), value: new Set() };
   /** Ids whose records need no more requests. */
   readonly #loadedIds = new Set<number>();
   /** The serdes of the application, whose keys may reach this one's stores and topics. */
@@ -81,6 +86,7 @@ export class RegistrySerde<T> implements Serde<T> {
     written: new Map<string, unknown>(),
     read: new Map<string, unknown>(),
     later: new Map<string, unknown>(),
+    messages: new Map<string, unknown>(),
   };
   #revision = -1;
   /** The `schema` option, once the serde is open. */
@@ -95,6 +101,7 @@ export class RegistrySerde<T> implements Serde<T> {
       forKeys: () => this.#forKeys(),
       renew: () => new RegistrySerde(options),
       encodings: (value, topic) => this.#encodings(value, topic),
+      readsSchemaHeader: true,
     });
   }
 
@@ -111,6 +118,7 @@ export class RegistrySerde<T> implements Serde<T> {
         join: (peers) => this.#join(peers),
         stableSchemaId: (topic) => this.#producersSchema(topic)?.id ?? -1,
         stableKey: (key, topic) => this.#stableKey(key as JsonValue, topic),
+        readsSchemaHeader: true,
       },
     );
     return this.#keySerde;
@@ -143,7 +151,7 @@ export class RegistrySerde<T> implements Serde<T> {
   }
 
   load(bytes: Uint8Array): Promise<void> | undefined {
-    if (!isFramed(bytes)) return undefined;
+    if (!isFramed(bytes)) return bytes[0] === MAGIC_GUID ? this.#loadGuid(bytes) : undefined;
     const id = int32(bytes, 1);
     return this.#loadedIds.has(id) ? undefined : this.#load(id);
   }
@@ -156,23 +164,44 @@ export class RegistrySerde<T> implements Serde<T> {
   }
 
   deserialize(bytes: Uint8Array, topic: string): T {
-    return this.#decode(bytes, topic, this.#reader);
+    return this.#decode(this.#subjects.withId(bytes), topic, this.#reader, "value");
   }
 
-  #decode(bytes: Uint8Array, topic: string, reader: ReaderSchema | null): T {
+  /** `part` is null if the record's message says nothing about the application's input. */
+  #decode(bytes: Uint8Array, topic: string, reader: ReaderSchema | null, part: Part | null): T {
     const version = this.#writerOf(bytes, topic);
     try {
-      if (reader !== null) return reader.decode(bytes, version, "typed") as T;
-      const value = version.decode(bytes, "typed");
-      const hasChoice = this.#subjects.schemas.size > 1;
-      if (hasChoice && typeof value === "object" && value !== null) this.#origins.set(value, version);
-      return value as T;
+      const written = version.withMessageOf(bytes);
+      const resolve = reader?.resolverFor(written, "typed") ?? null;
+      const value = resolve === null ? written.decode(bytes, "typed") : resolve(bytes);
+      if (written.schema.schemaType !== "PROTOBUF" && resolve !== null) return value as T;
+      if (written.schema.schemaType === "PROTOBUF" && part !== null) this.#noteMessage(written.name as string, part);
+      return withOrigin(value, this.#origins.get(written) ?? this.#originOf(written)) as T;
     } catch (cause) {
       throw new TypeError(
         `It ${explain(cause, `schema id ${version.id}${reader === null ? "" : ", read with the serde's schema"}`)}`,
         { cause },
       );
     }
+  }
+
+  #originOf(version: SchemaVersion): Origin {
+    const { url, message } = this.#options;
+    const named = message === undefined ? null : (this.#subjects.schemas.get(version.id)?.name ?? null);
+    const isResolved = (this.#reader?.resolverFor(version, "typed") ?? null) !== null;
+    return this.#origins.getOrInsert(version, { url, version, isResolved, declared: this.#reader?.name ?? named });
+  }
+
+  #noteMessage(name: string, part: Part): void {
+    if (this.#messages[part].has(name)) return;
+    this.#messages[part].add(name);
+    Subjects.revision++;
+  }
+
+  /** Those that any serde of the application has read. */
+  #readMessages(part: Part): ReadonlySet<string> {
+    const create = (): Set<string> => new Set(this.#relatives().flatMap((each) => [...each.#messages[part]]));
+    return this.#derive("messages", part, create);
   }
 
   *#encodings(value: T, topic: string): Generator<Uint8Array> {
@@ -185,7 +214,14 @@ export class RegistrySerde<T> implements Serde<T> {
   }
 
   #writerOf(bytes: Uint8Array, topic: string): SchemaVersion {
-    if (!isFramed(bytes)) throw new TypeError("It does not start with the byte 0 and a schema id.");
+    if (!isFramed(bytes)) {
+      const guid = schemaKeyAt(bytes, 0, bytes.length);
+      throw new TypeError(
+        guid === null
+          ? "It does not start with the byte 0 and a schema id."
+          : `Its ${describeKey(guid)} is not registered.`,
+      );
+    }
     const id = int32(bytes, 1);
     const version =
       this.#subjects.schemas.get(id) ?? this.#relatives().flatMap((each) => each.#subjects.schemas.get(id) ?? [])[0];
@@ -194,20 +230,57 @@ export class RegistrySerde<T> implements Serde<T> {
     throw new StreamsError(`${topic} has schema id ${id}, which is newer than this instance; restart it to load it.`);
   }
 
-  #write(output: Output, value: JsonValue): Uint8Array {
-    const { versions, isInternal, followsInput, rejected } = output;
-    const origin = typeof value === "object" && value !== null ? this.#origins.get(value) : undefined;
-    const keepsOrigin = origin !== undefined && ((isInternal && followsInput) || versions.includes(origin));
-    const version = keepsOrigin ? origin : (versions.at(isInternal ? -1 : 0) as SchemaVersion);
+  #write(output: Output, value: JsonValue, part: Part = "value"): Uint8Array {
+    const { versions, isInternal, followsInput } = output;
+    const { url, message } = this.#options;
+    const origin = originOf(value);
+    const own = origin !== undefined && origin.url === url && !origin.isResolved ? origin.version : null;
+    const keepsOrigin = own !== null && ((isInternal && followsInput) || includesId(versions, own.id));
+    const usual = versions.at(isInternal ? -1 : 0) as SchemaVersion;
+    const version = keepsOrigin ? (this.#subjects.schemas.get(own.id) ?? usual) : usual;
+    // Equal keys must have equal bytes.
+    const keepsUnknown = part === "value";
+    if (origin !== undefined && origin.version.name !== version.name) {
+      const takesInput = followsInput || isInternal;
+      const keeping = versionsKeepingType(origin, {
+        url,
+        version,
+        namesMessage: message !== undefined,
+        followsInput: takesInput,
+      });
+      const [best] = keeping;
+      for (const each of keeping) {
+        const bytes = each.encodeIfValid(value, keepsUnknown);
+        if (bytes !== null) return bytes;
+      }
+      if (best?.schema.schemaType === "PROTOBUF") return this.#writeWith(output, value, best, keepsUnknown, best.name);
+    }
+    if (origin === undefined && message === undefined && version.schema.schemaType === "PROTOBUF")
+      refuseAmbiguous(value, version, this.#readMessages(part));
+    return this.#writeWith(output, value, version, keepsUnknown, null);
+  }
+
+  /** If the value does not match `version`, it tries the others. `message` is null for their default messages. */
+  #writeWith(
+    output: Output,
+    value: JsonValue,
+    version: SchemaVersion,
+    keepsUnknown: boolean,
+    message: string | null,
+  ): Uint8Array {
     try {
-      return version.encode(value);
+      return version.encode(value, keepsUnknown);
     } catch (cause) {
+      const { versions, isInternal, followsInput, rejected } = output;
       const inputs = [...this.#inputVersions(), ...this.#versionsOf(output.inputs)];
       // Only the application reads an internal topic, so it can have the schema of any input.
       const choices = isInternal
         ? [...this.#relatives().flatMap((each) => each.#inputVersions()), ...inputs, ...versions]
         : inputs.filter((each) => !rejected.has(each));
-      const asInput = encodeWithLast(choices, value);
+      const asInput = encodeWithLast(
+        message === null ? choices : choices.flatMap((each) => each.withMessage(message) ?? []),
+        value,
+      );
       if (asInput !== null && (followsInput || isInternal)) return asInput;
       // A `schema` option keeps only its own fields of a value from another version of the input.
       const known = asInput === null || this.#options.schema === undefined ? null : version.encodeKnownFields(value);
@@ -231,7 +304,25 @@ export class RegistrySerde<T> implements Serde<T> {
   #serializeKey(key: JsonValue, topic: string): Uint8Array {
     const output = this.#outputs.key.get(topic);
     if (output === undefined) return this.#serializeInput(key, topic, true);
-    return this.#derive("written", topic, () => this.#keyEncoder(output))(key) ?? this.#write(output, key);
+    const origin = output.isInternal ? undefined : originOf(key);
+    if (origin?.version.schema.schemaType === "PROTOBUF") {
+      const usual = output.versions[0] as SchemaVersion;
+      if (origin.version.name !== usual.name) return this.#write(output, key, "key");
+      this.#checkKeyMessage(usual);
+    }
+    return this.#derive("written", topic, () => this.#keyEncoder(output))(key) ?? this.#write(output, key, "key");
+  }
+
+  /** Stores and internal topics have every key as the serde's message, so a key that comes back has lost its own. */
+  #checkKeyMessage(usual: SchemaVersion): void {
+    const read = this.#readMessages("key");
+    if (this.#options.message !== undefined || read.has(usual.name as string)) return;
+    const other = [...read].find((name) => usual.withMessage(name) !== null);
+    if (other === undefined) return;
+    throw new TypeError(
+      `It was read as ${other}, but has been stored as ${usual.name}, the first message of schema id ${usual.id}. ` +
+        `Pass message: "${other}" to the serde of the keys, and reset the application.`,
+    );
   }
 
   /** The function returns null for a key that has no stable encoding in this topic. */
@@ -279,12 +370,13 @@ export class RegistrySerde<T> implements Serde<T> {
     );
   }
 
-  #deserializeKey(bytes: Uint8Array, topic: string): JsonValue {
+  #deserializeKey(given: Uint8Array, topic: string): JsonValue {
+    const bytes = this.#subjects.withId(given);
     const writer = this.#writerOf(bytes, topic);
     const resolved = this.#reader?.decodeKey(bytes, writer) ?? null;
     if (resolved !== null) return resolved;
-    const key = this.#decode(bytes, topic, null) as JsonValue;
     const output = this.#outputs.key.get(topic);
+    const key = this.#decode(bytes, topic, null, output?.isInternal === true ? null : "key") as JsonValue;
     if (output?.isInternal !== true) return key;
     const lineages = this.#derive("later", topic, () => [
       ...[output.subject, ...output.inputs].map((subject) => this.#versionsOf([subject])),
@@ -318,7 +410,7 @@ export class RegistrySerde<T> implements Serde<T> {
     return seen ?? this.#firstSchemas.get(topic) ?? this.#subjects.versionsOf(subjectOf(topic, true)).at(-1);
   }
 
-  #derive<Value>(purpose: "written" | "read" | "later", topic: string, create: () => Value): Value {
+  #derive<Value>(purpose: "written" | "read" | "later" | "messages", topic: string, create: () => Value): Value {
     if (this.#revision !== Subjects.revision) for (const each of Object.values(this.#derived)) each.clear();
     this.#revision = Subjects.revision;
     return this.#derived[purpose].getOrInsertComputed(topic, create) as Value;
@@ -426,8 +518,9 @@ export class RegistrySerde<T> implements Serde<T> {
     throw new Error("it has no schema; register one, or pass `schema` to the serde");
   }
 
-  #loadKey(bytes: Uint8Array, topic: string): Promise<void> | undefined {
+  #loadKey(given: Uint8Array, topic: string): Promise<void> | undefined {
     const remember = (): undefined => {
+      const bytes = this.#subjects.withId(given);
       const version = isFramed(bytes) ? this.#subjects.schemas.get(int32(bytes, 1)) : undefined;
       const seen = this.#seenKeys.getOrInsertComputed(topic, () => new Set<SchemaVersion>());
       if (version === undefined || seen.has(version)) return;
@@ -436,12 +529,20 @@ export class RegistrySerde<T> implements Serde<T> {
       seen.add(version);
       Subjects.revision++;
     };
-    return this.load(bytes)?.then(remember) ?? remember();
+    return this.load(given)?.then(remember) ?? remember();
   }
 
-  async #load(id: number): Promise<void> {
+  #loadGuid(bytes: Uint8Array): Promise<void> | undefined {
+    const guid = schemaKeyAt(bytes, 0, bytes.length);
+    return guid === null || this.#loadedIds.has(this.#subjects.idsOfGuids.get(guid) ?? -1)
+      ? undefined
+      : this.#load(guid);
+  }
+
+  async #load(key: SchemaKey): Promise<void> {
     try {
-      if ((await this.#subjects.fetch(id)) === null) return;
+      const id = typeof key === "number" ? key : await this.#subjects.fetchIdOf(key);
+      if (id === null || (await this.#subjects.fetch(id)) === null) return;
       // Keys try the schemas of all inputs by id, so every lower id must be known before this one is used.
       for (const each of this.#relatives()) await each.#followInputs();
       this.#loadedIds.add(id);

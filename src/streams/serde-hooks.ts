@@ -20,6 +20,8 @@ export interface SerdeHooks<T> {
   encodings?(value: T, topic: string): Iterable<Uint8Array>;
   /** Of a serde that remembers a registry's schema ids: a new one that knows none. */
   renew?(): Serde<T>;
+  /** Of a serde that takes a schema's id from a record's header, if that is put before the bytes. */
+  readonly readsSchemaHeader?: boolean;
   /** Of a stand-in for a default serde: the serde that it stands for. */
   readonly actual?: Serde<T>;
   /** Of a serde of windowed keys: that of the key without its window. */

@@ -10,6 +10,7 @@ import { BunClock } from "../common/runtime/bun-clock.ts";
 import { StreamsError } from "./errors.ts";
 import { declareInternalTopics } from "./json-values.ts";
 import { checked } from "./options.ts";
+import { withoutSchemaHeaders } from "./schema-headers.ts";
 import { hooksOf } from "./serde-hooks.ts";
 import { forKeys, loadRecord, openPair, type Serde, type SerdePair, serialize, stringSerde } from "./serdes.ts";
 import { type StreamsConfig, settingsOf } from "./settings.ts";
@@ -268,8 +269,8 @@ export class TopologyTestDriver {
 
   #deliver(topic: string, record: NewRecord): void {
     this.#inputOf(topic)?.add(record);
-    const { key, value, timestamp } = record;
     for (const store of this.#globals.values()) {
+      const { key, value, timestamp } = withoutSchemaHeaders(store.spec, record);
       if (store.topic !== topic || key === null) continue;
       const offset = this.#globalOffsets.get(topic) ?? 0;
       this.#globalOffsets.set(topic, offset + 1);

@@ -1,8 +1,7 @@
 /** The `schema` option of a serde, as the form in which the application sees the records of all versions. */
 import { type AvroType, isNamed } from "../../common/schemas/avro/types.ts";
-import { AvroCodec } from "../../common/schemas/codec/avro-codec.ts";
 import { AvroResolver } from "../../common/schemas/codec/avro-resolver.ts";
-import { FIRST_MESSAGE, Frame } from "../../common/schemas/codec/framing.ts";
+import { FIRST_MESSAGE, Frame, ID_PREFIX_BYTES } from "../../common/schemas/codec/framing.ts";
 import { type JsonValue, jsonText, parseJson } from "../../common/schemas/codec/json-value.ts";
 import type { PayloadCodec } from "../../common/schemas/codec/payload-codec.ts";
 import { PayloadError } from "../../common/schemas/codec/payload-error.ts";
@@ -11,13 +10,14 @@ import type { RegisteredSchema } from "../../common/schemas/codec/schema-source.
 import { compareBytes } from "../bytes.ts";
 import { definitionOf, withAddedDefaults } from "./json-keys.ts";
 import type { DecodedStyle, SchemaVersion } from "./schema-version.ts";
+import { avroTypeOf } from "./time-units.ts";
 
 const [forward, backward] = [new AvroResolver(), new AvroResolver(true)];
 const resolvers = { plain: forward, typed: new AvroResolver(false, "typed") };
 const frame = new Frame();
 
-const avroTypeOf = (schema: RegisteredSchema): AvroType | null =>
-  schema.schemaType === "AVRO" ? (codecOf(schema).at(FIRST_MESSAGE) as AvroCodec).root : null;
+/** Decodes a framed record. @throws PayloadError */
+type Resolve = (bytes: Uint8Array) => JsonValue;
 
 export class ReaderSchema {
   readonly #schema: RegisteredSchema;
@@ -26,6 +26,10 @@ export class ReaderSchema {
   readonly #definition: JsonValue;
   readonly #nestedTypes = new Map<SchemaVersion, AvroType[]>();
   readonly #sameVersions = new Map<SchemaVersion, boolean>();
+  readonly #resolvers: Record<DecodedStyle, Map<SchemaVersion, Resolve | null>> = {
+    plain: new Map(),
+    typed: new Map(),
+  };
 
   /** @throws UnusableSchemaError, and PayloadError if it has no such message */
   constructor(schema: RegisteredSchema, message: string | undefined) {
@@ -35,23 +39,46 @@ export class ReaderSchema {
     this.#definition = schema.schemaType === "JSON" ? parseJson(schema.schema) : null;
   }
 
-  /**
-   * A record of another name or format is no version of this schema, and is decoded as it was written: one serde may
-   * read orders and write invoices. @throws PayloadError, UnusableSchemaError
-   */
+  /** The full name of its type, or of its Protobuf message. */
+  get name(): string | null {
+    return this.#codec.name;
+  }
+
+  /** @throws PayloadError, UnusableSchemaError */
   decode(bytes: Uint8Array, writer: SchemaVersion, style: DecodedStyle = "plain"): JsonValue {
+    const resolve = this.resolverFor(writer, style);
+    return resolve === null ? writer.decode(bytes, style) : resolve(bytes);
+  }
+
+  /**
+   * Null for a record of another name or format, which is no version of this schema and is decoded as it was written:
+   * one serde may read orders and write invoices. `writer` must be for the record's own message.
+   */
+  resolverFor(writer: SchemaVersion, style: DecodedStyle): Resolve | null {
+    const known = this.#resolvers[style].get(writer);
+    return known === undefined ? this.#resolvers[style].getOrInsert(writer, this.#prepare(writer, style)) : known;
+  }
+
+  #prepare(writer: SchemaVersion, style: DecodedStyle): Resolve | null {
     const { schemaType } = this.#schema;
-    if (this.#isSameAs(writer) || writer.schema.schemaType !== schemaType) return writer.decode(bytes, style);
+    if (writer.schema.schemaType !== schemaType) return null;
+    if (this.#isSameAs(writer)) return (bytes) => writer.decode(bytes, style);
     if (this.#avro !== null) {
       const type = avroTypeOf(writer.schema) as AvroType;
-      if (!forward.matches(this.#avro, type)) return writer.decode(bytes, style);
-      return resolvers[style].resolve(writer.decode(bytes), type, this.#avro);
+      if (!forward.matches(this.#avro, type)) return null;
+      const decode = resolvers[style].decoder(type, this.#avro);
+      return (bytes) => decode(bytes, ID_PREFIX_BYTES);
     }
-    frame.read(writer.id, schemaType === "PROTOBUF", null, bytes, 0, bytes.length);
-    if (codecOf(writer.schema).at(frame.messageIndexes).name !== this.#codec.name) return writer.decode(bytes, style);
-    return schemaType === "PROTOBUF"
-      ? this.#codec.decode(bytes, frame.payloadStart, bytes.length, style)
-      : withAddedDefaults(writer.decode(bytes, style), definitionOf(writer), this.#definition);
+    if (schemaType === "JSON") {
+      if (writer.name !== this.name) return null;
+      return (bytes) => withAddedDefaults(writer.decode(bytes, style), definitionOf(writer), this.#definition);
+    }
+    const codec = orNull(() => codecOf(this.#schema).named(writer.name as string));
+    if (codec?.name !== writer.name) return null;
+    return (bytes) => {
+      frame.read(writer.id, true, null, bytes, 0, bytes.length);
+      return codec.decode(bytes, frame.payloadStart, bytes.length, style);
+    };
   }
 
   /** Null unless it is Avro and loses nothing. Otherwise two keys, in different partitions, could become one. */
@@ -95,9 +122,7 @@ export class ReaderSchema {
       const find = (): AvroType[] =>
         typesIn(avroTypeOf(version.schema)).filter((each) => isNamed(each) && forward.matches(own, each));
       for (const root of this.#nestedTypes.getOrInsertComputed(version, find)) {
-        const resolved = orNull(() =>
-          forward.resolve(completed(value, new AvroCodec({ name: null, root })), root, own),
-        );
+        const resolved = orNull(() => forward.resolve(value, root, own));
         if (resolved !== null) return resolved;
       }
     }

@@ -1,5 +1,12 @@
 /** The schemas and subjects that one serde has read from its registry. */
 import {
+  MAGIC_GUID,
+  prefixBytesOf,
+  prefixOf,
+  type SchemaKey,
+  schemaKeyAt,
+} from "../../common/schemas/codec/framing.ts";
+import {
   type NewSchema,
   RegistryClient,
   type RegistryClientOptions,
@@ -20,6 +27,7 @@ export class Subjects {
   static revision = 0;
   readonly schemas = new Map<number, SchemaVersion>();
   readonly unknownIds = new Set<number>();
+  readonly idsOfGuids = new Map<SchemaKey, number>();
   readonly #client: RegistryClient;
   readonly #message: string | undefined;
   /** By subject and version. */
@@ -42,6 +50,22 @@ export class Subjects {
     if (schema === null) this.unknownIds.add(id);
     else this.unknownIds.delete(id);
     return schema && this.schemas.getOrInsertComputed(id, () => new SchemaVersion(id, schema, this.#message));
+  }
+
+  /** In the default context, as every id here. Null if the GUID is not registered in that. */
+  async fetchIdOf(guid: string): Promise<number | null> {
+    const ids = await this.#get<{ context: string; id: number }[]>(`/schemas/guids/${guid}/ids`);
+    const id = ids?.find(({ context }) => context === ".")?.id;
+    if (id !== undefined) this.idsOfGuids.set(guid, id);
+    return id ?? null;
+  }
+
+  /** Replaces a GUID that has been fetched by its id, and returns any other bytes as they are. */
+  withId(bytes: Uint8Array): Uint8Array {
+    const guid = bytes[0] === MAGIC_GUID ? schemaKeyAt(bytes, 0, bytes.length) : null;
+    const id = guid === null ? undefined : this.idsOfGuids.get(guid);
+    if (guid === null || id === undefined) return bytes;
+    return Buffer.concat([prefixOf(id, null), bytes.subarray(prefixBytesOf(guid))]);
   }
 
   /** Adds the subject's new versions. A principal may be allowed to read schemas by id, but not their subject. */

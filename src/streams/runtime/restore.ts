@@ -5,6 +5,7 @@
 import { assert } from "../../../base/assert.ts";
 import type { Client } from "../../client/client.ts";
 import { RecordError } from "../errors.ts";
+import { withoutSchemaHeaders } from "../schema-headers.ts";
 import type { Settings } from "../settings.ts";
 import { type ByteStore, isWindowed } from "../state/byte-store.ts";
 import { UndecodableRecord } from "../state/global-store.ts";
@@ -223,7 +224,8 @@ export class Restoration {
   #apply(restoring: Restoring): void {
     const { input, loader } = restoring;
     for (let count = 0; count < RECORDS_PER_STEP; count++) {
-      const record = input.peek();
+      const raw = input.peek();
+      const record = raw === null || loader === null ? raw : withoutSchemaHeaders(this.store.spec, raw);
       if (record === null || loader?.isReady(record) === false) return;
       try {
         if (record.key !== null) this.store.follow(record as FollowedRecord);

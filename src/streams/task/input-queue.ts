@@ -1,5 +1,6 @@
 /** The records of one partition for a task. The first is decoded early, because its timestamp decides its turn. */
 import type { ConsumerRecord } from "../../client/requests/fetched-records.ts";
+import { withoutSchemaHeaders } from "../schema-headers.ts";
 import { deserialize } from "../serdes.ts";
 import { copyHeader } from "../state/state-store.ts";
 import type { Origin, SourceSpec, StreamRecord } from "../topology/specs.ts";
@@ -75,10 +76,11 @@ export class InputQueue {
     const { name, keySerde, valueSerde, timestampExtractor } = this.source;
     const origin = this.#originOf(raw);
     try {
-      if (!this.#loader.isReady(raw)) return null;
-      const key = deserialize(keySerde, raw.key, raw.topic);
-      const value = deserialize(valueSerde, raw.value, raw.topic);
-      const record = { key, value, timestamp: raw.timestamp, headers: raw.headers };
+      const framed = withoutSchemaHeaders(this.source, raw);
+      if (!this.#loader.isReady(framed)) return null;
+      const key = deserialize(keySerde, framed.key, raw.topic);
+      const value = deserialize(valueSerde, framed.value, raw.topic);
+      const record = { key, value, timestamp: raw.timestamp, headers: framed.headers };
       if (timestampExtractor !== undefined) record.timestamp = timestampExtractor(record);
       if (Number.isSafeInteger(record.timestamp) && record.timestamp >= 0) {
         return { record, origin: this.#checksKeys && key !== null ? this.#withKey(origin, raw, key) : origin };

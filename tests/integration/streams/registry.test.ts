@@ -1,6 +1,8 @@
 /** Applications whose keys and values have registered schemas: shared serdes, new versions, and the test driver. */
 import { describe, expect, setDefaultTimeout, test } from "bun:test";
+import { runCommand } from "../../../src/cli/testing/run.ts";
 import { RegistryClient } from "../../../src/common/schemas/codec/registry-client.ts";
+import { typedTopic } from "../../../src/lib/client.ts";
 import { Serdes, StreamsBuilder, TopologyTestDriver } from "../../../src/streams/index.ts";
 import { until } from "../../harness/wait.ts";
 import { producerOf, schemaOf } from "./encodings/schemas.ts";
@@ -303,4 +305,58 @@ test("JSON keys with spaces, as Python's json.dumps writes them, are not reporte
     all(() => "1"),
   );
   expect(app.log).toEqual([]);
+});
+
+describe("with two messages in one Protobuf file", () => {
+  const schema = `syntax = "proto3"; message Order { int32 id = 1; int32 item = 2; } message Cancel { int32 id = 2; }`;
+  const withFile = (more = {}) => serde({ schemaType: "PROTOBUF", schema, ...more });
+  /** Returns what the driver writes for a key and a value that are both a `Cancel`. */
+  async function pass(topic, define, options = {}) {
+    const serdes = { keySerde: withFile(options), valueSerde: withFile(options) };
+    const builder = new StreamsBuilder();
+    define(builder.stream(topic, serdes), serdes).to(`${topic}-out`, serdes);
+    const driver = new TopologyTestDriver(builder.build(), { "application.id": topic });
+    await driver.open();
+    const cancels = typedTopic(topic, { key: withFile({ message: "Cancel" }), value: withFile({ message: "Cancel" }) });
+    const [{ key, value }] = (await cancels.encode([{ key: { id: 1 }, value: { id: 7 } }])).messages;
+    const raw = { keySerde: Serdes.ByteArray(), valueSerde: Serdes.ByteArray() };
+    driver.createInputTopic(topic, raw).pipeInput(key, value);
+    await driver.settle();
+    const [written] = driver.createOutputTopic(`${topic}-out`, raw).readKeyValuesToList();
+    return written.map((bytes) => Buffer.from(bytes.subarray(5)).toString("hex"));
+  }
+  const stored = (stream) => stream.toTable({ store: "latest" }).toStream();
+
+  test("a key and a value stay what they are", async () => {
+    expect(await pass("two-a", (stream) => stream.filter(() => true))).toEqual(["02021001", "02021007"]);
+    expect(await pass("two-b", stored, { message: "Cancel" })).toEqual(["02021001", "02021007"]);
+  });
+
+  test("a copy or a stored key that would become the first message is refused", async () => {
+    const copied = (stream) => stream.mapValues((value) => ({ ...value }));
+    await expect(pass("two-c", copied)).rejects.toThrow("It has the fields of Cancel");
+    const windowless = (stream, serdes) => stream.repartition(serdes);
+    await expect(pass("two-d", windowless)).rejects.toThrow('Pass message: "Cancel" to the serde of the keys');
+  });
+
+  test("produce writes the message that it is given", async () => {
+    await broker.createTopic({ name: "two-e", partitions: 1 });
+    await new RegistryClient({ url: broker.schemaRegistryUrl }).register("two-e-value", {
+      schemaType: "PROTOBUF",
+      schema,
+    });
+    const flags = [
+      "two-e",
+      "--bootstrap-server",
+      broker.brokers.join(),
+      "--schema-registry-url",
+      broker.schemaRegistryUrl,
+    ];
+    const produce = (message) => runCommand("produce", [...flags, "--message", message], { stdin: '{"id": 7}\n' });
+    expect((await produce("Refund")).stderr).toContain("the schema has no message Refund");
+    expect(await produce("Cancel")).toMatchObject({ exitCode: 0 });
+    expect((await broker.readBytes("two-e")).map(({ value }) => Buffer.from(value).toString("hex", 5))).toEqual([
+      "02021007",
+    ]);
+  });
 });

@@ -40,7 +40,9 @@ export function topicSchemaParser(
 ): Promise<SkippingParser> {
   return encodingParser(parse, properties, context, async (registry, part) => {
     const schema = await registry.version(`${properties.get("topic")}-${part}`, "latest");
-    return schema && new RecordEncoder(schema);
+    const message = properties.get(`${part}.schema.full.name`);
+    if (schema === null && message !== undefined) throw new UnusableSchemaError("the topic has no schema for them");
+    return schema && new RecordEncoder(schema, "plain", message);
   });
 }
 

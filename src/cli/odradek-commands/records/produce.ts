@@ -29,6 +29,12 @@ const specs = {
   raw: {
     help: "Send every byte but the line feeds. By default the input is text, and JSON if the topic has a schema.",
   },
+  message: {
+    value: "name",
+    conflicts: ["raw"],
+    help: "The Protobuf message of the values. Default: the first of the schema.",
+  },
+  "key-message": { value: "name", conflicts: ["raw"], help: "The same for the keys." },
   ...registryOptions,
   json: { help: "Print the partition and offset of each stored record as a line of JSON." },
 } as const;
@@ -106,10 +112,15 @@ async function withSchemas(
   context: ToolContext,
 ): Promise<SkippingParser> {
   const registry = await registryProperties(options, context, async () => client);
+  const messages = Object.entries({ key: options["key-message"], value: options.message }).flatMap(([part, name]) =>
+    name === undefined ? [] : [[`${part}.schema.full.name`, name] as const],
+  );
+  if (registry === null && messages.length > 0)
+    throw new ToolError("A message needs a schema registry, and the cluster has none.");
   if (registry === null) return parse;
   const { topicSchemaParser } = await import("../../kafka-scripts/console-io/schema-reader.ts");
   const hasKeys = (options.key ?? options["key-separator"]) !== undefined;
-  const properties = new Map([...registry, ["topic", options.topic], ["parse.key", String(hasKeys)]]);
+  const properties = new Map([...registry, ...messages, ["topic", options.topic], ["parse.key", String(hasKeys)]]);
   // An empty line is a tombstone then, and no blank line to pass over.
   if (options.tombstones) properties.set("null.marker", "");
   return topicSchemaParser(parse, properties, context);

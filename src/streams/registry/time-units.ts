@@ -1,0 +1,73 @@
+/**
+ * A value is written by the names of its fields. That changes a time which is a number in one unit, such as the bigint
+ * of a `timestamp-micros`, if the other schema has that field in another unit.
+ */
+import type { AvroType } from "../../common/schemas/avro/types.ts";
+import type { AvroCodec } from "../../common/schemas/codec/avro-codec.ts";
+import { AvroResolver } from "../../common/schemas/codec/avro-resolver.ts";
+import { timeScaleOf } from "../../common/schemas/codec/avro-times.ts";
+import { isDateType } from "../../common/schemas/codec/avro-types.ts";
+import { FIRST_MESSAGE } from "../../common/schemas/codec/framing.ts";
+import type { JsonValue } from "../../common/schemas/codec/json-value.ts";
+import { PayloadError } from "../../common/schemas/codec/payload-error.ts";
+import { codecOf } from "../../common/schemas/codec/schema-codec.ts";
+import type { RegisteredSchema } from "../../common/schemas/codec/schema-source.ts";
+
+/** @throws PayloadError */
+export type ConvertUnits = (value: JsonValue) => JsonValue;
+
+const resolver = new AvroResolver(false, "typed");
+
+export const avroTypeOf = (schema: RegisteredSchema): AvroType | null =>
+  schema.schemaType === "AVRO" ? (codecOf(schema).at(FIRST_MESSAGE) as AvroCodec).root : null;
+
+/** Whether fields of the same name have different units. In the typed style, a Date has its own. */
+export function haveOtherUnits(from: RegisteredSchema, to: RegisteredSchema, style: "plain" | "typed"): boolean {
+  const [source, target] = [avroTypeOf(from), avroTypeOf(to)];
+  return source !== null && target !== null && differInUnits(source, target, { style, targets: new Map() });
+}
+
+/** For typed values. Null if they need no conversion. */
+export function unitConverter(from: RegisteredSchema, to: RegisteredSchema): ConvertUnits | null {
+  if (!haveOtherUnits(from, to, "typed")) return null;
+  const [source, target] = [avroTypeOf(from) as AvroType, avroTypeOf(to) as AvroType];
+  // The application may convert a record into one of another name.
+  const named = source.kind === "record" && target.kind === "record" ? { ...source, name: target.name } : source;
+  return (value) => {
+    try {
+      return resolver.resolve(value, named, target);
+    } catch (cause) {
+      if (!(cause instanceof PayloadError)) throw cause;
+      throw new PayloadError(`it was read with schema id ${from.id}, whose times have other units: ${cause.message}`);
+    }
+  };
+}
+
+interface Walk {
+  readonly style: "plain" | "typed";
+  /** The pairs that it has compared. */
+  readonly targets: Map<AvroType, Set<AvroType>>;
+}
+
+function differInUnits(from: AvroType, to: AvroType, seen: Walk): boolean {
+  const targets = seen.targets.getOrInsertComputed(from, () => new Set());
+  if (targets.has(to)) return false;
+  targets.add(to);
+  if (from.kind === "union") return from.branches.some((branch) => differInUnits(branch, to, seen));
+  if (to.kind === "union") {
+    // A value takes the branch of its own type, if there is one.
+    const own = to.branches.filter(({ kind }) => kind === from.kind);
+    return (own.length > 0 ? own : to.branches).some((branch) => differInUnits(from, branch, seen));
+  }
+  if (from.kind === "array" && to.kind === "array") return differInUnits(from.items, to.items, seen);
+  if (from.kind === "map" && to.kind === "map") return differInUnits(from.values, to.values, seen);
+  if (from.kind === "record" && to.kind === "record") {
+    const types = new Map(to.fields.map(({ name, type }) => [name, type]));
+    return from.fields.some(
+      ({ name, type }) => types.has(name) && differInUnits(type, types.get(name) as AvroType, seen),
+    );
+  }
+  if (seen.style === "typed" && isDateType(from)) return false;
+  const [a, b] = [timeScaleOf(from), timeScaleOf(to)];
+  return a !== null && b !== null && (a.since !== b.since || a.nanos !== b.nanos);
+}
