@@ -120,10 +120,10 @@ test("the types fit decoded values of all three formats, and no others", async (
       TREE,
       "TreesValue",
       {
-        id: 1,
+        id: 2n ** 63n,
         kind: "leaf",
         "first-child": { id: 2, kind: "branch", pair: [2.5] },
-        place: { x: 1, y: [] },
+        place: { x: new Decimal("0.12345678901234567891"), y: [] },
         tags: { a: true },
       },
     ],
@@ -170,7 +170,14 @@ export interface Order {
   total: Decimal;
   note: null | string;
 }
+
+export const orderSchema = {
+  schemaType: "AVRO",
+  schema: ${JSON.stringify(ORDER)},
+} as const;
 `);
+  await output("order.avsc --output order.d.ts");
+  expect(readFileSync(join(cwd, "order.d.ts"), "utf8")).not.toContain("export const");
 });
 
 test("files use each other, a shared type is declared once, and different types get different names", async () => {
@@ -184,9 +191,38 @@ test("files use each other, a shared type is declared once, and different types 
   });
   const line = "a/invoice.avsc a/order.avsc a/trip.proto a/list.json --include lib";
   const text = await output(line);
-  const names = [...text.matchAll(/^export \w+ (\w+)/gm)].map(([, name]) => name);
+  const names = [...text.matchAll(/^export (?:type|interface) (\w+)/gm)].map(([, name]) => name);
   expect(names).toEqual(["Invoice", "ShopOrder", "BillDate", "List", "Item", "TravelOrder", "Place"]);
   expect(await output("a/list.json a/trip.proto a/order.avsc a/invoice.avsc --include lib")).toBe(text);
+});
+
+test("a JSON file is known by its location and its $id", async () => {
+  const object = (properties, more = {}) => JSON.stringify({ type: "object", properties, ...more });
+  save({
+    "j/order.json": object({
+      a: { $ref: "a/a.json" },
+      b: { $ref: "../b/b.json" },
+      c: { $ref: "https://example.com/c/unit.json" },
+    }),
+    "j/a/a.json": object({ text: { $ref: "common.json" } }),
+    "j/a/common.json": '{"type": "string"}',
+    "b/b.json": object({ flag: { $ref: "common.json" }, again: { $ref: "../j/a/common.json" } }),
+    "b/common.json": '{"type": "boolean"}',
+    "j/unit.json": '{"$id": "https://example.com/other/unit.json", "type": "null"}',
+    "j/c/unit.json": '{"$id": "https://example.com/c/unit.json", "type": "integer", "minimum": 0, "maximum": 9}',
+  });
+  const text = await output("j/order.json");
+  const typeOf = (field) =>
+    new RegExp(`export type ${new RegExp(`${field}\\?: (\\w+)`).exec(text)[1]} = (.*);`).exec(text)[1];
+  expect(["text", "flag", "again", "c"].map(typeOf)).toEqual(["string", "boolean", "string", "number"]);
+});
+
+test("a generated constant is the schema of a serde, also with the types of other files", async () => {
+  save({ "k/invoice.avsc": record("bill.Invoice", field("order", ["null", "shop.Order"])), "k/order.avsc": ORDER });
+  await output("k/invoice.avsc k/order.avsc --output k/schemas.ts");
+  const { invoiceSchema } = await import(join(cwd, "k/schemas.ts"));
+  const invoices = typedTopic("invoices", { value: Serdes.SchemaRegistry({ url, ...invoiceSchema }) });
+  expect((await invoices.encode([{ value: { order: null } }])).messages[0].value).toHaveLength(6);
 });
 
 test("--check tells a current file from a missing or outdated one, and writes nothing", async () => {

@@ -2,10 +2,13 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { decodeText } from "../../../common/files/encoding.ts";
+import { printAvro } from "../../../common/schemas/avro/print.ts";
+import type { NewSchema } from "../../../common/schemas/codec/registry-client.ts";
 import { type ParsedSchema, parseSchema } from "../../../common/schemas/parse.ts";
 import { type Dependency, SchemaError, type SchemaType } from "../../../common/schemas/schema.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { CommandFailed, ToolError } from "../../frame/tool.ts";
+import { JsonFiles } from "./json-files.ts";
 
 const TYPE_BY_EXTENSION: Readonly<Record<string, SchemaType>> = {
   avsc: "AVRO",
@@ -13,7 +16,7 @@ const TYPE_BY_EXTENSION: Readonly<Record<string, SchemaType>> = {
   proto: "PROTOBUF",
   json: "JSON",
 };
-const IMPORTS = { PROTOBUF: /\bimport\s+(?:public\s+|weak\s+)?["']([^"']+)["']/g, JSON: /"\$ref"\s*:\s*"([^"#]+)/g };
+const PROTOBUF_IMPORT = /\bimport\s+(?:public\s+|weak\s+)?["']([^"']+)["']/g;
 
 export interface FileSettings {
   /** Default: by each file's extension. */
@@ -28,8 +31,14 @@ interface SchemaFile {
   readonly text: string;
 }
 
+export interface ParsedFile {
+  readonly schema: ParsedSchema;
+  /** Null if it needs references, whose subjects only a registry knows. */
+  readonly definition: NewSchema | null;
+}
+
 /** In the order of `paths`. */
-export function parseFiles(paths: readonly string[], settings: FileSettings, context: ToolContext): ParsedSchema[] {
+export function parseFiles(paths: readonly string[], settings: FileSettings, context: ToolContext): ParsedFile[] {
   const files = paths.map((path): SchemaFile => {
     const type = settings.type ?? TYPE_BY_EXTENSION[/\.(avsc|avro|proto|json)$/.exec(path.toLowerCase())?.[1] ?? ""];
     if (type === undefined)
@@ -37,10 +46,29 @@ export function parseFiles(paths: readonly string[], settings: FileSettings, con
     return { path, type, text: context.parseFile(path, decodeText) };
   });
   const avro = avroDependencies(files.filter(({ type }) => type === "AVRO"));
+  const json = new JsonFiles(
+    files.filter(({ type }) => type === "JSON"),
+    settings.directories,
+    context,
+  );
   return files.map((file) => {
-    const dependencies = file.type === "AVRO" ? (avro.get(file) ?? []) : importedFiles(file, settings, context);
     try {
-      return parseSchema(file.type, file.text, { dependencies });
+      const { text, dependencies } =
+        file.type === "JSON"
+          ? json.linked(file)
+          : {
+              text: file.text,
+              dependencies: file.type === "AVRO" ? (avro.get(file) ?? []) : protobufImports(file, settings, context),
+            };
+      const schema = parseSchema(file.type, text, { dependencies });
+      // Avro can have the types of other files in its own text.
+      const whole =
+        dependencies.length === 0
+          ? file.text.replaceAll("\r\n", "\n")
+          : schema.type === "AVRO"
+            ? printAvro(schema.root, new Set(), "as-written")
+            : null;
+      return { schema, definition: whole === null ? null : { schemaType: file.type, schema: whole } };
     } catch (cause) {
       throw cause instanceof SchemaError ? new CommandFailed(`${file.path}: ${cause.message}`) : cause;
     }
@@ -48,16 +76,21 @@ export function parseFiles(paths: readonly string[], settings: FileSettings, con
 }
 
 /** An import that is no file may be built in. Otherwise the parser reports it. */
-function importedFiles(root: SchemaFile, { directories }: FileSettings, context: ToolContext): Dependency[] {
-  const seen = new Set<string>();
+function protobufImports(root: SchemaFile, { directories }: FileSettings, context: ToolContext): Dependency[] {
+  const seen = new Map<string, { path: string; schema: string }>();
   const importsOf = (path: string, text: string): Dependency[] =>
-    [...text.matchAll(IMPORTS[root.type as keyof typeof IMPORTS])].flatMap(([, name = ""]) => {
-      if (seen.has(name)) return [];
-      seen.add(name);
+    [...text.matchAll(PROTOBUF_IMPORT)].flatMap(([, name = ""]) => {
       const candidates = [dirname(path), dirname(root.path), ...directories].map((each) => join(each, name));
       const found = candidates.find((each) => existsSync(context.path(each)));
       if (found === undefined) return [];
-      const schema = context.parseFile(found, decodeText);
+      const [schema, earlier] = [context.parseFile(found, decodeText), seen.get(name)];
+      if (earlier?.schema === schema) return [];
+      if (earlier !== undefined) {
+        throw new SchemaError(
+          `The import "${name}" is both ${earlier.path} and ${found}. Import them by paths that differ.`,
+        );
+      }
+      seen.set(name, { path: found, schema });
       return [...importsOf(found, schema), { name, schema }];
     });
   return importsOf(root.path, root.text);

@@ -46,10 +46,11 @@ export const types = tool({
     };
     try {
       const sources = parseFiles(paths, settings, context).map(
-        (schema, index): TypedSource => ({
+        ({ schema, definition }, index): TypedSource => ({
           name: basename(paths[index]!).replace(/(\.schema)?\.\w+$/, ""),
           isSubject: false,
           schema,
+          definition,
         }),
       );
       if (all || subject.length > 0) {
@@ -57,7 +58,11 @@ export const types = tool({
       }
       // The order of a shell's glob differs between machines.
       sources.sort((a, b) => compareText(a.name, b.name) || compareText(a.schema.canonical, b.schema.canonical));
-      const text = typeScriptModule(sources, options["import-from"] ?? "odradek/client");
+      // A declaration file can have no values.
+      const written = /\.d\.[cm]?ts$/.test(output ?? "")
+        ? sources.map((each) => ({ ...each, definition: null }))
+        : sources;
+      const text = typeScriptModule(written, options["import-from"] ?? "odradek/client");
       if (output !== undefined) return save(text, output, check, options.json, context);
       if (options.json) context.printJson({ text });
       else context.print(text.trimEnd());
@@ -83,12 +88,14 @@ async function subjectSources(
   }
   const sources: TypedSource[] = [];
   for (const [name, version] of chosen) {
-    const found = await registry.version(name, version);
+    const found = await registry.definition(name, version);
     const which = printable(version === "latest" ? `The subject ${name}` : `Version ${version} of the subject ${name}`);
     if (found === null) throw new CommandFailed(`${which} is not registered.`);
-    const { schemaType, schema, dependencies } = found;
+    const { schemaType, schema, references } = found;
+    const { dependencies } = await registry.withReferences(found);
     if (!isSchemaType(schemaType)) throw new CommandFailed(`${which} has the unknown format ${printable(schemaType)}.`);
-    sources.push({ name, isSubject: true, schema: parseSchema(schemaType, schema, { dependencies, lenient: true }) });
+    const parsed = parseSchema(schemaType, schema, { dependencies, lenient: true });
+    sources.push({ name, isSubject: true, schema: parsed, definition: { schemaType, schema, references } });
   }
   return sources;
 }

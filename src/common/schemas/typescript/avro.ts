@@ -1,6 +1,6 @@
 /** The TypeScript type of what the Avro codec decodes in the typed style. */
 import { type AvroType, branchName } from "../avro/types.ts";
-import { decimalTypeOf, isAmbiguous, isDateType } from "../codec/avro-types.ts";
+import { decimalTypeOf, isAmbiguous, isDateType, isFixedUuid } from "../codec/avro-types.ts";
 import { arrayOf, DECIMAL, type Declarations, mapOf, nameLiteral, objectOf, unionOf } from "./declarations.ts";
 
 export function avroType(type: AvroType, declarations: Declarations): string {
@@ -19,6 +19,7 @@ export function avroType(type: AvroType, declarations: Declarations): string {
       return "bigint";
     case "bytes":
     case "fixed":
+      if (isFixedUuid(type)) return "string";
       return decimalTypeOf(type) === null ? "Buffer" : DECIMAL;
     case "enum": {
       const symbols = unionOf(type.symbols.map((symbol) => JSON.stringify(symbol)));

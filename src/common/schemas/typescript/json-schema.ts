@@ -1,6 +1,6 @@
 /** The TypeScript type of the values of a JSON Schema. It leaves out what a type cannot say, such as bounds and `not`. */
 import type { ArrayRule, JsonSchema, NumberRule, ObjectRule, Rule } from "../json-schema/types.ts";
-import { arrayOf, type Declarations, grouped, mapOf, objectOf, pascalCase, unionOf } from "./declarations.ts";
+import { arrayOf, DECIMAL, type Declarations, grouped, mapOf, objectOf, pascalCase, unionOf } from "./declarations.ts";
 
 /** `source` names a schema that has no title. @throws SchemaError */
 export function jsonSchemaType(schema: JsonSchema, source: string, declarations: Declarations): string {
@@ -55,7 +55,7 @@ export function jsonSchemaType(schema: JsonSchema, source: string, declarations:
       case "string":
         return rule.kind;
       case "number":
-        return expectsBigint(rule) ? "number | bigint" : "number";
+        return unionOf(["number", ...(hasSafeBounds(rule) ? [] : ["bigint"]), ...(rule.isInteger ? [] : [DECIMAL])]);
       case "nothing":
         return "never";
       case "enum":
@@ -77,8 +77,11 @@ export function jsonSchemaType(schema: JsonSchema, source: string, declarations:
   return declared(schema.rules(), schema.name ?? source);
 }
 
-const expectsBigint = ({ isInteger, bounds }: NumberRule): boolean =>
-  isInteger && [...bounds.values()].some(({ value }) => Math.abs(value) > Number.MAX_SAFE_INTEGER);
+/** Beyond those, an integer is decoded as a bigint. */
+function hasSafeBounds({ bounds }: NumberRule): boolean {
+  const isSafe = (name: string): boolean => Math.abs(bounds.get(name)?.value ?? Infinity) <= Number.MAX_SAFE_INTEGER;
+  return ["minimum", "exclusiveMinimum"].some(isSafe) && ["maximum", "exclusiveMaximum"].some(isSafe);
+}
 
 function literalType(json: string): string {
   if (json.startsWith("[")) return "unknown[]";

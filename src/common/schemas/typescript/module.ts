@@ -1,7 +1,8 @@
 /** TypeScript types for the values that a typed topic decodes. */
+import type { NewSchema } from "../codec/registry-client.ts";
 import type { ParsedSchema } from "../parse.ts";
 import { avroType } from "./avro.ts";
-import { Declarations } from "./declarations.ts";
+import { Declarations, pascalCase } from "./declarations.ts";
 import { jsonSchemaType } from "./json-schema.ts";
 import { protobufType } from "./protobuf.ts";
 
@@ -14,6 +15,8 @@ export interface TypedSource {
   /** The type of a subject's values always gets the subject's name too. */
   readonly isSubject: boolean;
   readonly schema: ParsedSchema;
+  /** What a serde needs to register it. Null if that is not known, or if the module may have only types. */
+  readonly definition: NewSchema | null;
 }
 
 /** `decimalModule` is the package from which it imports `Decimal`. @throws SchemaError, UnusableSchemaError */
@@ -27,5 +30,22 @@ export function typeScriptModule(sources: readonly TypedSource[], decimalModule:
     // A file of enums is there to be imported.
     if (schema.type !== "PROTOBUF" || schema.messages.length > 0) declarations.add(name, root, !isSubject);
   }
-  return `${GENERATED_HEADER}\n${declarations.print(decimalModule) || "export {};\n"}`;
+  const blocks = [declarations.print(decimalModule), ...definitionsOf(sources)].filter((block) => block !== "");
+  return `${GENERATED_HEADER}\n${blocks.join("\n") || "export {};\n"}`;
+}
+
+/** A constant for each source, to spread into the options of `Serdes.SchemaRegistry`. */
+function definitionsOf(sources: readonly TypedSource[]): string[] {
+  const taken = new Set<string>();
+  return sources.flatMap(({ name, definition }) => {
+    if (definition === null) return [];
+    const usual = `${pascalCase(name).replace(/^./, (first) => first.toLowerCase())}Schema`;
+    let free = usual;
+    for (let number = 2; taken.has(free); number++) free = `${usual}${number}`;
+    taken.add(free);
+    const { schemaType, schema, references = [] } = definition;
+    const members = Object.entries({ schemaType, schema, ...(references.length > 0 && { references }) });
+    const lines = members.map(([member, value]) => `  ${member}: ${JSON.stringify(value)},\n`);
+    return `export const ${free} = {\n${lines.join("")}} as const;\n`;
+  });
 }

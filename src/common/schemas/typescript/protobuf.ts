@@ -15,11 +15,11 @@ import { arrayOf, DECIMAL, type Declarations, mapOf, objectOf, unionOf } from ".
 const WELL_KNOWN: Readonly<Record<Exclude<WellKnown, "wrapper">, string>> = {
   Any: '{ "@type"?: string; [name: string]: unknown }',
   Decimal: DECIMAL,
-  Duration: "string",
-  FieldMask: "string",
+  Duration: "string | { seconds: bigint; nanos: number }",
+  FieldMask: "string | { paths: string[] }",
   ListValue: "unknown[]",
   Struct: mapOf("unknown"),
-  Timestamp: "string",
+  Timestamp: "string | { seconds: bigint; nanos: number }",
   Value: "unknown",
 };
 
@@ -30,15 +30,18 @@ function scalarType(type: ScalarType): string {
   return ScalarType[type].endsWith("64") ? "bigint" : "number";
 }
 
-/** Declares every message of the file, and returns the type of the first. @throws SchemaError, UnusableSchemaError */
+/**
+ * Declares every message of the file. Returns the type of its records: the first message, or any other at the top level
+ * that is no part of another. @throws SchemaError, UnusableSchemaError
+ */
 export function protobufType(schema: ProtobufSchema, declarations: Declarations): string {
   const descriptors = new ProtobufDescriptors(schema);
   const typeOf = (type: ValueType): string => {
     if (typeof type === "number") return scalarType(type);
     if (isNullValue(type)) return "null";
     if (type.kind === "enum") {
-      // A later version of an open enum may have values that this one has no name for.
-      const values = [...type.values.map(({ name }) => JSON.stringify(name)), ...(type.open ? ["number"] : [])];
+      // A later version may have values that this one has no name for.
+      const values = [...type.values.map(({ name }) => JSON.stringify(name)), "number"];
       return declarations.refer(type, () => ({ fullName: type.typeName, type: unionOf(values) }));
     }
     const wellKnown = wellKnownOf(type);
@@ -56,11 +59,13 @@ export function protobufType(schema: ProtobufSchema, declarations: Declarations)
     isOptional: presence === "explicit",
     doc: oneof === null ? undefined : `At most one field of the oneof \`${oneof}\` is set.`,
   });
-  const declare = (message: ProtobufMessage): string[] => [
-    typeOf(descriptors.message(message.fullName) as DescMessage),
-    ...message.messages.flatMap(declare),
-  ];
-  const [first] = schema.messages.flatMap(declare);
-  if (first === undefined) throw new SchemaError("The schema has no message");
-  return first;
+  const declare = (message: ProtobufMessage): ProtobufMessage[] =>
+    // A registered descriptor has a message for the entries of each map.
+    descriptors.message(message.fullName) === undefined ? [] : [message, ...message.messages.flatMap(declare)];
+  const all = schema.messages.flatMap(declare);
+  const types = new Map(all.map((each) => [each, typeOf(descriptors.message(each.fullName) as DescMessage)]));
+  if (all.length === 0) throw new SchemaError("The schema has no message");
+  const parts = new Set(all.flatMap((each) => each.fields.flatMap(({ type }) => (type === each ? [] : [type]))));
+  const records = schema.messages.filter((each, index) => index === 0 || !parts.has(each));
+  return unionOf(records.flatMap((each) => types.get(each) ?? []));
 }
