@@ -15,7 +15,6 @@ spec:
     table.include.list: public.customers,public.orders,public.order_lines
     # After a restore the slot is ahead of the restored offset, and the tables must be read again.
     snapshot.mode: when_needed
-    errors.retry.timeout: -1
 ---
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaConnector
@@ -31,7 +30,6 @@ spec:
     primary.key.mode: record_key
     delete.enabled: true
     schema.evolution: basic
-    errors.retry.timeout: -1
 ---
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaConnector
@@ -46,4 +44,3 @@ spec:
     iceberg.tables.evolve-schema-enabled: true
     iceberg.tables.upsert-mode-enabled: true
     iceberg.control.commit.interval-ms: 2000
-    errors.retry.timeout: -1

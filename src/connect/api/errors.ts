@@ -28,3 +28,9 @@ export class RetriableError extends Error {
     this.retryAfterMs = options.retryAfterMs;
   }
 }
+
+/**
+ * The record can be converted once an administrator has acted, for example on a subject's compatibility. The task waits
+ * for that, unless `errors.tolerance=all` lets it skip the record. @internal
+ */
+export class AwaitsAdministrator extends DataError {}

@@ -1,7 +1,7 @@
 /** `errors.*`: what follows when one record cannot be converted, transformed or written. */
 import { exponentialBackoffMs } from "../../../base/backoff.ts";
 import { messageOf } from "../../../base/message-of.ts";
-import { ConfigError, DataError, RetriableError } from "../api/errors.ts";
+import { AwaitsAdministrator, ConfigError, DataError, RetriableError } from "../api/errors.ts";
 import type { ErrorConfig } from "./config/common-settings.ts";
 import { Stopped, type TaskRun } from "./task-run.ts";
 
@@ -41,7 +41,12 @@ export class RecordErrors {
   }
 
   /** Reports that a call has failed `attempts` times in a row, and returns how long to wait before the next. */
-  retryDelayMs(what: string, error: RetriableError, attempts: number, stall = what): number {
+  retryDelayMs(
+    what: string,
+    error: Error & { readonly retryAfterMs?: number | undefined },
+    attempts: number,
+    stall = what,
+  ): number {
     const growingMs = exponentialBackoffMs(RETRY_DELAY_MIN_MS, attempts - 1, this.#config["errors.retry.delay.max.ms"]);
     const delayMs = Number.isFinite(error.retryAfterMs) ? Math.max(1, error.retryAfterMs as number) : growingMs;
     this.#run.count("total-retries");
@@ -51,7 +56,7 @@ export class RecordErrors {
 
   /** True, after a wait, if the record gets another attempt. @throws Stopped, so that it is not skipped */
   async retries(record: unknown, step: Step, error: unknown): Promise<boolean> {
-    if (!(error instanceof RetriableError)) return false;
+    if (!(error instanceof RetriableError || (error instanceof AwaitsAdministrator && !this.isTolerant))) return false;
     if (this.#run.isStopping) throw new Stopped();
     const nowMs = performance.now();
     if (this.#retry === null || this.#retry.record !== record) this.#retry = { record, sinceMs: nowMs, attempts: 0 };
@@ -61,7 +66,27 @@ export class RecordErrors {
     await this.#run.sleep(
       Math.min(leftMs, this.retryDelayMs(step.className, error, ++this.#retry.attempts, CONVERSION)),
     );
+    if (this.#run.isPaused) {
+      await this.#run.waitWhilePaused();
+      this.#run.report("RUNNING");
+    }
     return true;
+  }
+
+  /** Repeats an attempt to start the task while it throws a `RetriableError`. @throws Stopped */
+  async untilStarted<T>(start: () => T | Promise<T>): Promise<T> {
+    const timeoutMs = this.#config["errors.retry.timeout"];
+    const endMs = timeoutMs < 0 ? Infinity : performance.now() + timeoutMs;
+    for (let attempts = 1; ; attempts++) {
+      try {
+        return await this.#run.call("start()", start);
+      } catch (failure) {
+        if (!(failure instanceof RetriableError) || performance.now() >= endMs) throw failure;
+        this.#run.report("RUNNING");
+        await this.#run.sleep(Math.min(endMs - performance.now(), this.retryDelayMs("start()", failure, attempts)));
+        await this.#run.waitWhilePaused();
+      }
+    }
   }
 
   /** All records of a batch have been converted or skipped. */

@@ -17,15 +17,24 @@ const CHECKS_PER_REPORT = 5;
 export class RunningTask {
   readonly run: TaskRun;
   readonly #ended: Promise<void>;
+  readonly #stopCalled = Promise.withResolvers<void>();
   #loop: TaskLoop | null = null;
 
-  constructor(run: TaskRun, createLoop: () => Promise<TaskLoop>, listener: TaskListener, stopTimeoutMs: number) {
+  /** `startAgain` replaces this with a new run of the task. */
+  constructor(
+    run: TaskRun,
+    createLoop: () => Promise<TaskLoop>,
+    listener: TaskListener,
+    stopTimeoutMs: number,
+    startAgain: () => void,
+  ) {
     this.run = run;
-    this.#ended = this.#supervise(this.#execute(createLoop), stopTimeoutMs);
+    this.#ended = this.#supervise(this.#execute(createLoop), stopTimeoutMs, startAgain);
     void this.#reportProgress(listener);
   }
 
   stop(): Promise<void> {
+    this.#stopCalled.resolve();
     this.run.requestStop();
     return this.#ended;
   }
@@ -41,7 +50,7 @@ export class RunningTask {
     await this.#stopPlugin();
   }
 
-  async #supervise(executed: Promise<void>, stopTimeoutMs: number): Promise<void> {
+  async #supervise(executed: Promise<void>, stopTimeoutMs: number, startAgain: () => void): Promise<void> {
     const { run } = this;
     await Promise.race([executed, run.stopRequested()]);
     // An error during a requested stop is logged, and the task is not FAILED: it may run elsewhere by now.
@@ -52,6 +61,15 @@ export class RunningTask {
     if (!isInTime) {
       run.log("warn", `The task did not stop within ${stopTimeoutMs} ms; its uncommitted records will be repeated`);
       void this.#stopPlugin();
+    }
+    if (failure !== null && run.restartDelayMs !== null) {
+      run.log(
+        "warn",
+        `The task starts again in ${run.restartDelayMs} ms, after this failure: ${traceOf(failure.cause)}`,
+      );
+      if (await endsWithin(this.#stopCalled.promise, run.restartDelayMs)) run.report("UNASSIGNED");
+      else startAgain();
+      return;
     }
     if (failure !== null) {
       run.log("error", `The task failed, and stays down until it is restarted: ${traceOf(failure.cause)}`);

@@ -50,6 +50,8 @@ export class TaskRun {
   lag: number | null = null;
   /** After an error of a sink it is unknown what it has written, so nothing more is committed. */
   isPluginBroken = false;
+  /** Set if the cause of the failure passes, so that the worker starts the task again after this time. */
+  restartDelayMs: number | null = null;
   /** Called when the task must stop, pause or resume. */
   onChange: () => void = () => {};
   readonly stalls = new Stalls();

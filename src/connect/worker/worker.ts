@@ -156,7 +156,8 @@ export class Worker implements TaskRunner {
       return await this.#createLoop(run, start);
     };
     const stopTimeoutMs = this.#configs.sources.config["task.shutdown.graceful.timeout.ms"];
-    this.#tasks.set(keyOf(id), new RunningTask(run, createLoop, listener, stopTimeoutMs));
+    const startAgain = (): void => this.startTask({ ...start, isPaused: run.isPaused });
+    this.#tasks.set(keyOf(id), new RunningTask(run, createLoop, listener, stopTimeoutMs, startAgain));
   }
 
   async stopTask(id: TaskId): Promise<void> {

@@ -9,6 +9,7 @@ import { ConfigError, DataError, RetriableError } from "../../../../src/connect/
 import { createEvents } from "../../../../src/connect/connectors/postgres-source/events/events.ts";
 import { EVENT_SETTINGS } from "../../../../src/connect/connectors/postgres-source/events/settings.ts";
 import { avroConverter } from "../../../../src/connect/converters/avro/converter.ts";
+import { protobufConverter } from "../../../../src/connect/converters/protobuf/converter.ts";
 import { parseSettings } from "../../../../src/connect/settings/parse-settings.ts";
 import { startHttpCluster } from "../../../../tests/harness/http.ts";
 import { until } from "../../../../tests/harness/wait.ts";
@@ -306,6 +307,41 @@ test("a default value that Avro cannot express is left out of the schema", async
   expect((await read(await write("not-finite", schema, value))).value).toEqual(value);
 });
 
+test.each([
+  ["avro", "BACKWARD"],
+  ["avro", "BACKWARD_TRANSITIVE"],
+  ["protobuf", "BACKWARD"],
+])("in %s with %s, fields that are new, renamed or now required are written", async (format, level) => {
+  const topic = `relaxed-${format}-${level}`;
+  await registry.request("PUT", `/config/${topic}-value`, { compatibility: level });
+  const plugin = format === "avro" ? avroConverter : protobufConverter;
+  const raw = { "schema.registry.url": cluster.nodes[0].httpUrl };
+  const start = () => plugin.create(parseSettings(plugin.settings, raw), "value", raw);
+  const history = [
+    { id: int32, name: string },
+    { id: int32, name: string, note: optional(string) },
+    { id: int32, name: string, note: string },
+    { id: int32, title: string, note: string },
+    { id: int32, title: string, note: string, state: of("string", { defaultValue: "new" }) },
+    { id: int32, title: string, note: string, state: string },
+    { id: int32, title: string, note: string, state: string, count: int32 },
+  ];
+  const converter = start();
+  for (const fields of history) {
+    const row = optional(structOf(fields, { name: "shop.Row" }));
+    const schema = structOf({ before: row, after: row }, { name: "shop.Envelope" });
+    const after = Object.fromEntries(
+      Object.entries(fields).map(([name, { type }]) => [name, type === "string" ? name : 7]),
+    );
+    const bytes = await converter.fromConnectData(topic, schema, { before: null, after });
+    expect((await converter.toConnectData(topic, bytes)).value).toEqual({ before: null, after });
+    // A task that restarts registers no further version.
+    expect(await start().fromConnectData(topic, schema, { before: null, after })).toEqual(bytes);
+  }
+  expect(await registry.request("GET", `/config/${topic}-value`)).toEqual({ compatibilityLevel: level });
+  if (format === "avro") expect(await latestText(`${topic}-value`)).toContain('{"name":"id","type":"int"}');
+});
+
 test("bad data is a DataError that names its cause", async () => {
   const { write, read } = converterOf();
   const schema = structOf({ a: int32 });
@@ -330,17 +366,14 @@ test("bad data is a DataError that names its cause", async () => {
     [() => write("bad", schema, { a: 2 ** 31 }), "found a number (field a)"],
     [() => write("bad", schema, null), "null value for non-optional"],
     [() => write("bad", structOf({ a: string }), { a: "x" }), "incompatible"],
-    [
-      () => write("bad", structOf({ a: string }), { a: "x" }),
-      `'{"compatibility":"NONE"}' REGISTRY_URL/config/bad-value`,
-    ],
+    [() => write("bad", structOf({ a: string }), { a: "x" }), "odradek schemas compatibility bad-value NONE"],
     [() => write("twice", twice, {}), "two different schemas with the name S"],
   ] as const) {
     expect(await failureOf(attempt())).toMatch(new RegExp(`^${DataError.name}: .*${RegExp.escape(cause)}`, "s"));
   }
 });
 
-test("a registry's failure is retriable and not remembered, and a denial is not the record's fault", async () => {
+test("a registry's failure or denial is retriable, and not remembered", async () => {
   const statuses = [503, 401, 422];
   const authorizations: unknown[] = [];
   await using server = Bun.serve({
@@ -354,8 +387,8 @@ test("a registry's failure is retriable and not remembered, and a denial is not 
   });
   const { write } = converterOf({ "schema.registry.url": server.url.origin, "basic.auth.user.info": "u:p" });
   expect(await write("t", string, "a").catch((error) => error)).toBeInstanceOf(RetriableError);
-  expect(await failureOf(write("t", string, "a"))).toMatch(/^ConfigError: .*401/);
-  expect(await failureOf(write("t", string, "a"))).toMatch(/^ConfigError: read-only/);
+  expect(await failureOf(write("t", string, "a"))).toMatch(/^RetriableError: .*401/);
+  expect(await failureOf(write("t", string, "a"))).toMatch(/^RetriableError: read-only/);
   const equalSchemas = [string, { ...string }, { ...string }];
   for (const bytes of await Promise.all(equalSchemas.map((schema) => write("t", schema, "a")))) {
     expect(bytes).toEqual(framed(5, "0261"));

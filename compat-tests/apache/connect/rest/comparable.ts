@@ -9,6 +9,10 @@ const isCompared = (name: string) => !/plugin\.version$|\.converter$/.test(name)
 function masked(key: string, value) {
   // Java's hash maps have no order.
   if (key === "config" || key === "partition") return sorted(value);
+  // By default our tasks wait for ever for a cause that can pass, and Apache's not at all.
+  if (value?.name === "errors.retry.timeout") {
+    return Object.fromEntries(Object.entries(value).map(([name, text]) => [name, text === "-1" ? "0" : text]));
+  }
   // Only ours reports a task's progress.
   if (key === "lag" || key === "metrics") return undefined;
   // Our plugins declare no 16-bit settings.

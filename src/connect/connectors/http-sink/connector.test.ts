@@ -150,6 +150,12 @@ test.each([401, 403, 404, 429, 503])("a lasting %d fails the task, and makes no 
   expect([sink.requests.length, sink.seen.rejected]).toEqual([code >= 429 ? 3 : 1, []]);
 });
 
+test.each([401, 503])("without a written limit, the task outlasts a %d", async (code) => {
+  let failures = 20;
+  const sink = await start(() => status(failures-- > 0 ? code : 200));
+  expect([(await sink.deliver(values("a"))).length, sink.seen.rejected, sink.seen.warning]).toEqual([20, [], null]);
+});
+
 test("a lasting 500 makes dead letters, and behavior.on.error=log drops", async () => {
   const sink = await start(() => status(500), { "max.retries": "1" });
   await sink.deliver(values("a", "b"));

@@ -21,9 +21,14 @@ export class Retries {
   }
 
   /** Counts a retry and returns the pause before it, or null if there is none. */
-  next({ status, retryAfter }: HttpError): number | null {
+  next(error: HttpError): number | null {
+    const { status } = error;
     const isRetried = status === null || this.ranges.some(([first, last]) => first <= status && status <= last);
-    if (!isRetried || this.count >= this.config["max.retries"]) return null;
+    return isRetried && this.count < this.config["max.retries"] ? this.pauseMs(error) : null;
+  }
+
+  /** Counts a retry, and returns the pause before it. */
+  pauseMs({ retryAfter }: HttpError): number {
     const limitMs = this.config["retry.backoff.max.ms"];
     const backoffMs = exponentialBackoffMs(this.config["retry.backoff.ms"], this.count++, limitMs);
     const jitteredMs = backoffMs * (0.8 + Math.random() * 0.2);

@@ -35,7 +35,12 @@ export const settings = {
     oneOf: ["fail", "log", "ignore"],
     doc: "With fail, a rejected record pauses its partition, or errors.tolerance=all skips it. The others drop whatever cannot be sent.",
   },
-  "max.retries": { type: "int", default: 10, min: 0, doc: "Retries of one request." },
+  "max.retries": {
+    type: "int",
+    default: 10,
+    min: 0,
+    doc: "Retries of one request. An outage fails the task only if this or retry.on.status.codes is written.",
+  },
   "retry.backoff.ms": { type: "int", default: 3000, min: 0, doc: "The pause before the first retry. It doubles." },
   "retry.backoff.max.ms": { type: "int", default: 60_000, min: 0, doc: "The longest pause, also for Retry-After." },
   "retry.on.status.codes": {

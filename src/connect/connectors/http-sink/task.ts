@@ -12,6 +12,8 @@ import { hasPlaceholder } from "./template.ts";
 
 /** Client errors that any record would get. */
 const ENDPOINT_STATUSES: readonly number[] = [401, 403, 405, 407, 408, 415, 421, 426, 429];
+/** Unless the user has written one of these, the task outlasts any outage. */
+const RETRY_LIMITS = ["max.retries", "retry.on.status.codes"];
 
 export class HttpSinkTask implements SinkTask {
   /** A request is an event of its own, so no later record replaces it. */
@@ -111,7 +113,12 @@ export class HttpSinkTask implements SinkTask {
       const isBadRecord = this.isOfRecords(error);
       // An outage must not move a whole topic to the dead-letter topic. A lasting 500 may be a record's doing.
       const isOutage = !isBadRecord && (error.status !== 500 || error.isOfToken);
-      if (isOutage && this.config["behavior.on.error"] === "fail") throw error;
+      if (isOutage && this.config["behavior.on.error"] === "fail") {
+        const isRedirect = error.status !== null && error.status < 400;
+        if (isRedirect || RETRY_LIMITS.some((name) => this.context.rawConfig[name]?.trim())) throw error;
+        this.context.setWarning(error.message);
+        throw new RetriableError(error.message, { retryAfterMs: this.retries.pauseMs(error) });
+      }
       const pauses = this.config["behavior.on.error"] === "fail" && !isTolerant(this.context.rawConfig);
       if (pauses && !isBadRecord) for (const part of batch) this.suspects.add(part);
       if ((isBadRecord || pauses) && batch.length > 1)

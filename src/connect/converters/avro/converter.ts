@@ -57,6 +57,11 @@ export const avroConverter: ConverterPlugin<typeof settings> = registryConverter
     };
   },
 
+  connectSchemaOf(found, config) {
+    const { root } = parseRegistered("AVRO", found);
+    return isNamed(root) && root.fullName === ANYTHING ? null : fromAvro(root, mappingOf(config)).schema;
+  },
+
   reader(found, key, config) {
     const parsed = parseRegistered("AVRO", found);
     const codec = new AvroCodec(parsed);

@@ -67,6 +67,8 @@ export const jsonSchemaConverter: ConverterPlugin<typeof settings> = registryCon
     };
   },
 
+  connectSchemaOf: (found) => fromJsonSchema(parseRegistered("JSON", found), false),
+
   reader(found, key, config) {
     const parsed = parseRegistered("JSON", found);
     const schema = fromJsonSchema(parsed, config["use.optional.for.nonrequired"]);

@@ -1,16 +1,18 @@
 /** What the registry's three converters share: finding or registering a schema, the id before the data, and caches. */
+import { shellWord } from "../../../../base/shell-word.ts";
 import { describeKey, type SchemaKey, schemaKeyAt } from "../../../common/schemas/codec/framing.ts";
 import { PayloadError, UnusableSchemaError } from "../../../common/schemas/codec/payload-error.ts";
 import { type RegistryClient, RegistryRequestError } from "../../../common/schemas/codec/registry-client.ts";
 import type { RegisteredSchema } from "../../../common/schemas/codec/schema-source.ts";
 import { strategyOf, subjectOf } from "../../../common/schemas/codec/subject-names.ts";
 import { SchemaError, type SchemaType } from "../../../common/schemas/schema.ts";
-import { ConfigError, DataError, RetriableError } from "../../api/errors.ts";
+import { AwaitsAdministrator, ConfigError, DataError, RetriableError } from "../../api/errors.ts";
 import type { Converter, ConverterPlugin } from "../../api/processing.ts";
 import type { Schema, SchemaAndValue, Value } from "../../api/schema.ts";
 import type { ConfigOf, RawConfig } from "../../api/settings.ts";
 import { BoundedCache } from "../../values/bounded-cache.ts";
 import { perSchema } from "../../values/schemas.ts";
+import { withOptionalFields } from "./optional-fields.ts";
 import { type RegistryConfig, registryClientOf, type registrySettings, validateRegistry } from "./settings.ts";
 
 /** Both take or return a whole key or value, with the schema's id. They may throw a PayloadError. */
@@ -36,6 +38,8 @@ export interface RegistryFormat<Config> {
   readonly unsupported: readonly string[];
   derive(schema: Schema | null, config: Config): DerivedSchema;
   reader(found: RegisteredSchema, key: SchemaKey, config: Config): FramedReader;
+  /** Absent for a format without required fields. */
+  connectSchemaOf?(found: RegisteredSchema, config: Config): Schema | null;
 }
 
 export function registryConverter<Own extends typeof registrySettings>(
@@ -59,11 +63,14 @@ export function registryConverter<Own extends typeof registrySettings>(
 
 /** The registry's error code in the modes READONLY and IMPORT. */
 const OPERATION_NOT_PERMITTED = 42205;
+const INCOMPATIBLE = 409;
 
 /** The schema to write with. */
 interface Target {
   readonly id: number;
   readonly chosen: RegisteredSchema | null;
+  /** The id is that of the record's schema `withOptionalFields` for this earlier schema of the subject. */
+  readonly earlier?: Schema;
 }
 
 class RegistryConverter<Config> implements Converter {
@@ -118,29 +125,50 @@ class RegistryConverter<Config> implements Converter {
     const subject = subjectOf(strategy, topic, this.#role, derived.recordName);
     if (subject === null) throw new DataError(`${strategy} needs a ${this.#role} whose schema is a required struct`);
     const key = `${subject} ${derived.text}`;
-    const target = this.#targets.get(key) ?? load(this.#targets, key, this.#target(subject, derived.text));
-    const { id, chosen } = await target;
-    return this.#withDataErrors(derived.writer(id, chosen));
+    const target = this.#targets.get(key) ?? load(this.#targets, key, this.#target(subject, schema, derived.text));
+    const { id, chosen, earlier } = await target;
+    const written = schema && earlier ? this.#relaxed(schema, earlier) : derived;
+    return this.#withDataErrors(written.writer(id, chosen));
   }
 
-  async #target(subject: string, text: string): Promise<Target> {
+  #relaxed(schema: Schema, earlier: Schema): DerivedSchema {
+    return this.#format.derive(withOptionalFields(schema, earlier), this.#config);
+  }
+
+  /** If the subject rejects the schema, it may still take one in which the newly required fields are optional. */
+  async #register(registry: RegistryClient, subject: string, schema: Schema | null, text: string): Promise<Target> {
+    const { schemaType } = this.#format;
+    const register = (each: string): Promise<number | RegistryRequestError> =>
+      registry.register(subject, { schemaType, schema: each }, this.#config["normalize.schemas"]).catch((error) => {
+        if (error instanceof RegistryRequestError && error.status === INCOMPATIBLE) return error;
+        throw error;
+      });
+    const own = await register(text);
+    if (typeof own === "number") return { id: own, chosen: null };
+    const latest = await registry.version(subject, "latest");
+    const earlier = latest?.schemaType === schemaType ? this.#format.connectSchemaOf?.(latest, this.#config) : null;
+    if (!schema || !earlier) throw incompatible(subject, own);
+    const relaxedText = this.#relaxed(schema, earlier).text;
+    const relaxed = relaxedText === text ? own : await register(relaxedText);
+    if (typeof relaxed !== "number") throw incompatible(subject, relaxed);
+    return { id: relaxed, chosen: null, earlier };
+  }
+
+  async #target(subject: string, schema: Schema | null, text: string): Promise<Target> {
     const registry = await this.#registry();
+    if (this.#config["auto.register.schemas"]) return await this.#register(registry, subject, schema, text);
     const { "use.schema.id": fixedId, "normalize.schemas": normalize } = this.#config;
     const definition = { schemaType: this.#format.schemaType, schema: text };
-    if (this.#config["auto.register.schemas"]) {
-      const id = await registry.register(subject, definition, normalize).catch((error: unknown) => {
-        throw error instanceof RegistryRequestError && error.status === 409 ? incompatible(subject, error) : error;
-      });
-      return { id, chosen: null };
-    }
     if (fixedId < 0 && !this.#config["use.latest.version"]) {
       const id = await registry.idOf(subject, definition, normalize);
       if (id !== null) return { id, chosen: null };
-      throw new DataError(`The subject ${subject} does not have the record's schema, and auto.register.schemas=false`);
+      throw new AwaitsAdministrator(
+        `The subject ${subject} does not have the record's schema, and auto.register.schemas=false`,
+      );
     }
     const found = await (fixedId < 0 ? registry.version(subject, "latest") : registry.find(fixedId));
     if (found !== null && found.id !== null) return { id: found.id, chosen: this.#ofThisFormat(found) };
-    throw new DataError(`The registry has no ${fixedId < 0 ? `subject ${subject}` : describeKey(fixedId)}`);
+    throw new AwaitsAdministrator(`The registry has no ${fixedId < 0 ? `subject ${subject}` : describeKey(fixedId)}`);
   }
 
   async #reader(key: SchemaKey): Promise<FramedReader> {
@@ -181,20 +209,22 @@ export function load<T>(cache: BoundedCache<T | Promise<T>>, key: string, loadin
 
 /** The registry protects the topic's other consumers, so only an operator can decide to allow such a schema. */
 function incompatible(subject: string, { message }: RegistryRequestError): DataError {
-  const command = `curl -X PUT --json '{"compatibility":"NONE"}' REGISTRY_URL/config/${encodeURIComponent(subject)}`;
-  return new DataError(
+  return new AwaitsAdministrator(
     `The subject ${subject} rejects the record's schema. If its consumers can follow such a change, as the JDBC and ` +
-      `Iceberg sinks follow a migration, run this and restart the task: ${command}\nThe registry's reason: ${message}`,
+      `Iceberg sinks follow a migration, run: odradek schemas compatibility ${shellWord(subject)} NONE\n` +
+      `The registry's reason: ${message}`,
   );
 }
 
-/** Only a fault of the record or its schema is a `DataError`. A registry that is down or denies access is not one. */
+/**
+ * Only a fault of the record or its schema is a `DataError`. A registry that is down, is read-only or denies access may
+ * take the same request later.
+ */
 function connectError(error: unknown): unknown {
   const isOfData = [PayloadError, SchemaError, UnusableSchemaError].some((kind) => error instanceof kind);
   if (isOfData) return new DataError((error as Error).message);
   if (!(error instanceof RegistryRequestError)) return error;
   const { status, errorCode, message } = error;
-  if (status === 409 || (status === 422 && errorCode !== OPERATION_NOT_PERMITTED)) return new DataError(message);
-  const isTransient = [0, 408, 429].includes(status) || status >= 500;
-  return isTransient ? new RetriableError(message, { cause: error }) : new ConfigError("schema.registry.url", message);
+  const isOfSchema = status === INCOMPATIBLE || (status === 422 && errorCode !== OPERATION_NOT_PERMITTED);
+  return isOfSchema ? new DataError(message) : new RetriableError(message, { cause: error });
 }

@@ -22,9 +22,9 @@ export const commonSettings = {
 export const errorSettings = {
   "errors.retry.timeout": {
     type: "long",
-    default: 0,
+    default: -1,
     min: -1,
-    doc: "How long to repeat a conversion or transformation that failed in a retriable way, in ms. -1 is forever.",
+    doc: "How long a task waits for a cause that can pass, such as an outage of the registry, in ms. -1 is forever.",
   },
   "errors.retry.delay.max.ms": { type: "long", default: 60_000, min: 0, doc: "The longest wait between attempts." },
   "errors.tolerance": {

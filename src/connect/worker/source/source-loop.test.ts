@@ -1,7 +1,14 @@
 import { afterAll, afterEach, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { DescribeTransactions } from "../../../../protocol/generated/describe-transactions.ts";
 import { partitionForKey } from "../../../../protocol/partitioner.ts";
 import { until } from "../../../../tests/harness/wait.ts";
+import { Client } from "../../../client/client.ts";
+import { ClientProperties } from "../../../client/properties.ts";
+import { BunClock } from "../../../common/runtime/bun-clock.ts";
+import { BunRandom } from "../../../common/runtime/bun-random.ts";
+import { nodeNet } from "../../../common/runtime/net/node-net.ts";
 import { startBroker } from "../../../test-broker/kit/index.ts";
+import { AwaitsAdministrator } from "../../api/errors.ts";
 import { ConfigError, DataError, defineSource, RetriableError } from "../../api/index.ts";
 import { sourceBlock } from "../../connectors/mysql-source/source-block.ts";
 import { startTestWorker } from "../../testing/test-worker.ts";
@@ -16,6 +23,7 @@ const scripted = defineSource({
   supportsExactlyOnce: () => true,
   async start(_config, context) {
     const source = sources.get(context.connectorName);
+    if (source.failingStarts-- > 0) throw new RetriableError("not ready");
     const sourcePartition = { name: "p" };
     let next = (await context.offset(sourcePartition))?.next ?? 0;
     source.calls.push(`start ${next}`);
@@ -47,6 +55,7 @@ const picky = {
       if (value === "bad") throw new DataError("not this one");
       if (value === "denied") throw new ConfigError("user", "access denied");
       if (value === "late" && unreachableCalls-- > 0) throw new RetriableError("unreachable");
+      if (value === "refused" && unreachableCalls-- > 0) throw new AwaitsAdministrator("incompatible");
       return Buffer.from(value);
     },
   }),
@@ -64,7 +73,7 @@ beforeAll(async () => {
   workers.impatient = await start("standalone", { "task.shutdown.graceful.timeout.ms": "50" });
   workers.distributed = await start("distributed", { "config.storage.topic": "configs" });
   workers.exact = await start("distributed", { "exactly.once.source.support": "enabled" });
-  workers.standalone.worker.plugins.add("Picky", picky);
+  for (const { worker } of [workers.standalone, workers.exact]) worker.plugins.add("Picky", picky);
 });
 afterEach(async () => {
   await broker.faults.clear();
@@ -245,7 +254,6 @@ describe("errors", () => {
     const config = {
       "value.converter": "Picky",
       "errors.tolerance": "all",
-      "errors.retry.timeout": "-1",
       "errors.retry.delay.max.ms": "5",
     };
     unreachableCalls = Infinity;
@@ -270,8 +278,31 @@ describe("errors", () => {
   test.each(["late", "denied"])("an outage or a denial (%s) skips no record, whatever the tolerance", async (value) => {
     script(value, [value, "b"]);
     unreachableCalls = Infinity;
-    const connector = await run(value, { "value.converter": "Picky", "errors.tolerance": "all" });
+    const connector = await run(value, {
+      "value.converter": "Picky",
+      "errors.tolerance": "all",
+      "errors.retry.timeout": "20",
+    });
     expect((await connector.reaches("FAILED")).trace).toContain("the record is not at fault");
+  });
+
+  test("a task waits for an administrator, can be paused meanwhile, and goes on by itself", async () => {
+    const source = script("refused", ["a", "refused", "b"]);
+    unreachableCalls = Infinity;
+    const connector = await run("refused", { "value.converter": "Picky", "errors.retry.delay.max.ms": "5" });
+    await connector.until(() => connector.progress().warning?.includes("incompatible"));
+    workers.standalone.worker.setPaused("refused", true);
+    await connector.reaches("PAUSED");
+    unreachableCalls = 0;
+    workers.standalone.worker.setPaused("refused", false);
+    await committed(connector, source, 3);
+    expect([await values("refused"), connector.progress().warning]).toEqual([["a", "refused", "b"], null]);
+  });
+
+  test("a start that fails in a retriable way is repeated", async () => {
+    const source = Object.assign(script("unready", ["a"]), { failingStarts: 2 });
+    await committed(await run("unready", { "errors.retry.delay.max.ms": "5" }), source, 1);
+    expect(source.failingStarts).toBe(-1);
   });
 
   test("a trace and the log have no password", async () => {
@@ -379,6 +410,36 @@ describe("exactly once", () => {
     ]);
     const ids = (await broker.requests({ api: "InitProducerId" })).map(({ request }) => request.transactionalId);
     expect(ids).toContain("connect-cluster-aborted-0");
+  });
+
+  test("a task whose transaction has timed out during an outage starts again, and writes each record once", async () => {
+    const source = script("timed-out", ["a", "late", "b"]);
+    unreachableCalls = Infinity;
+    const config = {
+      "value.converter": "Picky",
+      "errors.retry.delay.max.ms": "50",
+      "producer.override.transaction.timeout.ms": "1000",
+    };
+    const connector = await run("timed-out", config, "exact");
+    await connector.until(() => connector.progress().warning?.includes("unreachable"));
+    const ports = { clock: new BunClock(), random: new BunRandom(), net: nodeNet };
+    const client = await Client.create({
+      ports,
+      properties: new ClientProperties([["bootstrap.servers", broker.brokers[0]]]),
+    });
+    const transactionalIds = ["connect-cluster-timed-out-0"];
+    const isAborted = async () =>
+      (await client.sendToAny(DescribeTransactions, { transactionalIds })).transactionStates[0].transactionState ===
+      "CompleteAbort";
+    await until(isAborted, 200).finally(() => client.close());
+    unreachableCalls = 0;
+    await committed(connector, source, 3);
+    expect(await connector.until(async () => (await values("timed-out")).length >= 3 && values("timed-out"))).toEqual([
+      "a",
+      "late",
+      "b",
+    ]);
+    expect(source.calls.filter((call) => call === "start 0").length).toBeGreaterThan(1);
   });
 
   test("a fenced task fails, and writes nothing more", async () => {

@@ -6,6 +6,7 @@
  */
 
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { KafkaError } from "../../../../protocol/errors.ts";
 import { Producer } from "../../../client/producer/producer.ts";
 import type { SourceOffset, SourceTask, SourceTaskContext } from "../../api/connector.ts";
 import { RetriableError } from "../../api/errors.ts";
@@ -28,6 +29,8 @@ const COMMIT_INTERVAL_MS_MIN = 10;
 /** The longest pause between the polls of a task that returns nothing without waiting. */
 const IDLE_MS_MAX = 100;
 const TRANSACTION_MARGIN_MS = 60_000;
+/** A worker that has hung learns within this time that another one has its task, which it then must not fence. */
+const RESTART_DELAY_MS = 30_000;
 const WRITING = "Writing to Kafka";
 
 export interface SourceParts {
@@ -43,6 +46,9 @@ export function transactionalIdOf(worker: WorkerConfig, connector: string, task:
   return `${worker["group.id"]}-${connector}-${task}`;
 }
 
+const isOfKafka = (failure: unknown): boolean =>
+  failure instanceof KafkaError || (failure instanceof Error && isOfKafka(failure.cause));
+
 export class SourceLoop implements TaskLoop {
   readonly #parts: SourceParts;
   readonly #run: TaskRun;
@@ -57,6 +63,7 @@ export class SourceLoop implements TaskLoop {
   #retryDelayMs = 0;
   #failedPolls = 0;
   #idleMs = 0;
+  #transactionTimeoutMs = Infinity;
 
   constructor(parts: SourceParts) {
     this.#parts = parts;
@@ -74,7 +81,7 @@ export class SourceLoop implements TaskLoop {
       offset: async (partition) => this.#deliveries.restore(store.table.get(run.id.connector, partition)),
       deliveryFaults: (afterId) => this.#deliveries.faultsAfter(afterId),
     };
-    this.#task = await run.call("start()", () => plan.connector.start(plan.config, context));
+    this.#task = await this.#errors.untilStarted(() => plan.connector.start(plan.config, context));
     const writer = new RecordWriter(
       run,
       plan,
@@ -98,6 +105,7 @@ export class SourceLoop implements TaskLoop {
     await start.beforeProducer?.();
     if (run.isStopping) throw new Stopped();
     const timeoutMs = plan.producer.int("transaction.timeout.ms", plan.transactionMs + TRANSACTION_MARGIN_MS);
+    this.#transactionTimeoutMs = timeoutMs;
     const properties = plan.producer.with([
       ["transactional.id", transactionalIdOf(worker, run.id.connector, run.id.task)],
       ["transaction.timeout.ms", String(timeoutMs)],
@@ -150,10 +158,12 @@ export class SourceLoop implements TaskLoop {
 
   async #runExactlyOnce(producer: Producer, writer: RecordWriter, transactionMs: number): Promise<void> {
     const run = this.#run;
+    let beginMs = Infinity;
     try {
       while (!run.isStopping) {
         await run.waitWhilePaused();
-        const endMs = performance.now() + transactionMs;
+        beginMs = performance.now();
+        const endMs = beginMs + transactionMs;
         // A failed poll ends the transaction: the waits between its attempts could outlast the timeout.
         do await this.#step(writer);
         while (performance.now() < endMs && !run.isStopping && !run.isPaused && this.#failedPolls === 0);
@@ -161,6 +171,11 @@ export class SourceLoop implements TaskLoop {
       }
     } catch (failure) {
       run.fail(failure);
+      const { "errors.retry.timeout": retryMs, "errors.retry.delay.max.ms": delayMaxMs } = this.#parts.plan.errors;
+      const openMs = performance.now() - beginMs;
+      // The brokers have aborted the transaction during an outage. Its records are polled again, and not repeated.
+      const hasTimedOut = openMs >= this.#transactionTimeoutMs && isOfKafka(run.failure?.cause);
+      if (hasTimedOut && (retryMs < 0 || openMs < retryMs)) run.restartDelayMs = Math.min(RESTART_DELAY_MS, delayMaxMs);
       // If the abort fails too, the next start of the task or the timeout aborts the transaction.
       await producer.endTransaction(() => false).catch(() => {});
     }
