@@ -32,6 +32,7 @@ export async function addSettings(node, client) {
     "odradek.key.schema.validation": "id",
     "odradek.value.schema.validation": "payload",
     "odradek.disk.budget.min.age.ms": "3600000",
+    "odradek.restored.from": "AAAAAAAAAAAAAAAAAAAAAg:0",
   });
   const { apply, remove } = workspace(() => ["--bootstrap-server", node.bootstrap]);
   const document = (kind, spec) =>

@@ -68,6 +68,11 @@ export interface SinkTaskContext extends TaskContext {
   /** The id of an assigned topic, which changes when the topic is created again. Null if the broker has no ids. */
   topicId(topic: string): string | null;
   /**
+   * For a topic that `odradek restore` has created: the former topic's id, and each partition's end offset after the
+   * restore. Null for any other. @throws RetriableError @internal
+   */
+  restoredFrom?(topic: string): Promise<{ readonly topicId: string; readonly ends: readonly number[] } | null>;
+  /**
    * The log start offset and the high watermark of every partition of a topic, also of those that other tasks have.
    * Null for a partition whose leader does not respond. @throws RetriableError
    */

@@ -54,6 +54,7 @@ export const metadataParts: MetadataParts = {
     "odradek.mirror": "local",
     "odradek.mirror.stopped": "local",
     "odradek.owner": "topicSetting",
+    "odradek.restored.from": "local",
   },
   prefixes: {
     [TOPIC_POLICY_PREFIX]: "topicPolicy",

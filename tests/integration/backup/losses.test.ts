@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { InitProducerId } from "../../../protocol/generated/init-producer-id.ts";
 import { RestoreTopics } from "../../../protocol/own/messages/restore-topics.ts";
 import { runCommand } from "../../../src/cli/testing/run.ts";
-import { alterConfigs } from "../../../src/client/admin/configs.ts";
+import { alterConfigs, describeConfigs } from "../../../src/client/admin/configs.ts";
 import { deleteRecords } from "../../../src/client/admin/leaders.ts";
 import { deleteTopics, listTopics } from "../../../src/client/admin/topics.ts";
 import { ChannelError } from "../../../src/client/network/channel-error.ts";
@@ -74,6 +74,11 @@ test("a topic keeps the retention that it inherited, whatever the target's defau
     ...inherited,
     "retention.ms": String(365 * DAY_MS),
   });
+  const { topicId } = (await client.metadata(["year"])).topics[0];
+  const origin = { name: "odradek.restored.from", value: `${topicId}:1` };
+  expect((await describeConfigs(target.client, "topic", ["year"])).get("year")).toContainEqual(
+    expect.objectContaining(origin),
+  );
   // Where the defaults agree, the topic goes on inheriting them.
   await succeeds(restoreAs("year", "year-again"));
   expect((await readSettings(client, ["year-again"])).get("year-again")).toEqual({});

@@ -1,4 +1,5 @@
 /** Topic settings that only Odradek has. */
+import { RESTORED_FROM_SETTING } from "../../../common/config/restored-from.ts";
 import type { TopicRow } from "../../../common/config/row.ts";
 import { CONNECT_OWNER, NO_OWNER, OWNER_SETTING } from "../../../common/config/topic-owner.ts";
 
@@ -22,4 +23,6 @@ export const ownTopicRows = [
   { name: OWNER_SETTING, type: "string", default: "", oneOf: ["", CONNECT_OWNER, NO_OWNER], importance: "low",
     internal: true, status: "works",
     doc: "'connect' marks a topic that holds the state of Kafka Connect, which then takes few settings and is out of the reach of the producer and consumer presets. 'none' makes _schemas or a topic with one of Connect's default names an ordinary topic." },
+  { name: RESTORED_FROM_SETTING, type: "string", default: null, importance: "low", internal: true, status: "works",
+    doc: "Set by odradek restore: the id of the topic that was backed up, and the end offset of each partition after the restore. An Iceberg sink goes on from there." },
 ] as const satisfies readonly TopicRow[];

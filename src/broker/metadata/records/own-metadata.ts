@@ -47,6 +47,10 @@ const topicSettings: Record<OwnTopicSetting, Pick<Extension, "since" | "apache">
   "odradek.mirror": mirror,
   "odradek.mirror.stopped": mirror,
   "odradek.owner": { since: "0.5", apache: "Applies the ACLs as to any other topic." },
+  "odradek.restored.from": {
+    since: "1.0",
+    apache: "Does not show it, so an Iceberg sink stops at the topic's new id.",
+  },
 };
 
 const earlier = "Keep it without effect.";

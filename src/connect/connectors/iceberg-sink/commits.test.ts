@@ -136,6 +136,29 @@ test("a topic with another id stops the task, although it has more records than 
   );
 });
 
+test.each([
+  ["all its records", 3, [0, 1, 2, 9]],
+  ["more records", 5, [0, 1, 2, 3, 4, 9]],
+  ["fewer records", 1, [0, 1, 2, 9]],
+  ["no record", 0, [0, 1, 2, 9]],
+])("a table goes on, with no row twice, in a topic that is restored with %s", async (_, end, ids) => {
+  const lake = lakeWith({ "test.topic.id": "first" });
+  await (await lake.start()).write(rows(0, 1, 2));
+  lake.produce(rows(3, 4));
+  lake.restore("second", end);
+  await (await lake.start()).write(rows(9));
+  await (await lake.start()).write();
+  expect(await idsIn(lake)).toEqual(ids);
+});
+
+test("a topic that is restored from another one than the table's stops the task", async () => {
+  const lake = lakeWith({ "test.topic.id": "first" });
+  await (await lake.start()).write(rows(0));
+  lake.restore("second", 1);
+  lake.restore("third", 1);
+  await expect(lake.start()).rejects.toThrow("Write to a new table");
+});
+
 test("a partition that goes back while the task runs stops it", async () => {
   const lake = lakeWith();
   const { write, task } = await lake.start();

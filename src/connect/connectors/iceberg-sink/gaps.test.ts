@@ -114,3 +114,15 @@ test.each([
   await sink.write([{ key: { id: 1 }, value: { id: 1 } }]);
   expect([(await lake.rows()).length, sink.seen.warning]).toEqual([1, warning]);
 });
+
+test("a table that is ahead of its restored topic asks for a snapshot, and is replaced by it", async () => {
+  const lake = newLake({ ...UPSERT, "test.topic.id": "first" });
+  await (await lake.start()).write([row(1, "last 5", true), row(2, "done 5"), row(3, "done 5")]);
+  lake.restore("second", 1);
+  const sink = await lake.start();
+  await sink.write();
+  expect([await idsOf(lake), await sink.task.takeSnapshotRequests()]).toEqual([[1, 2, 3], ["t"]]);
+  await sink.write([row(1, "open 6", true), row(3, "last 6")]);
+  await sink.write();
+  expect([await idsOf(lake), sink.seen.tables]).toEqual([[1, 3], []]);
+});

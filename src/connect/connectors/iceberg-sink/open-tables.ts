@@ -100,7 +100,15 @@ export class OpenTables {
       ({ topic }) => this.#routing.tablesOfTopic(topic)?.includes(name) ?? true,
     );
     if (writing.some((each) => claims.get(each.name) === undefined)) {
-      await writer.claim(new Map(writing.map((each) => [each.name, this.#context.topicId(each.topic)])));
+      const topicIds = new Map(writing.map((each) => [each.name, this.#context.topicId(each.topic)]));
+      const ahead = await writer.claim(topicIds, async (topic) => (await this.#context.restoredFrom?.(topic)) ?? null);
+      for (const partition of writing.filter((each) => ahead.includes(each.name))) {
+        const cause = `the topic was restored from a backup that lacks records which table ${name} has`;
+        // Later changes to those rows may be lost too, so a copy needs a new snapshot.
+        if (this.#config["iceberg.tables.upsert-mode-enabled"])
+          this.#context.pauses?.addGap(partition, "missed", cause);
+        else this.#context.log("warn", `In ${partition.name}, ${cause}. Their rows stay`);
+      }
       this.report(writer);
       this.checkNothingIsSkipped();
     }

@@ -25,6 +25,7 @@ import { offsetRangesOf } from "./offset-ranges.ts";
 import { type MarkedPosition, Pauses } from "./pauses.ts";
 import { fetchRecordsAt } from "./record-lookup.ts";
 import { RecordReader } from "./record-reader.ts";
+import { restoredFromOf } from "./restored-from.ts";
 import { SinkConsumer, type SinkListener } from "./sink-consumer.ts";
 
 const IDLE_PUT_MS = 1_000;
@@ -128,6 +129,7 @@ export class SinkLoop implements TaskLoop {
         run.setComparisons([...copies.set(table, { table, ...UNCOMPARED }).values()], [], null);
       },
       topicId: (topic) => this.#consumer.topicIdOf(topic),
+      restoredFrom: (topic) => restoredFromOf(client, topic),
       offsetRanges: (topic) => offsetRangesOf(client, topic),
       committedOffsets: (topic, count) => this.#consumer.committedOffsets(topic, count),
       recordsAt: async (partition, offsets) =>
@@ -155,7 +157,7 @@ export class SinkLoop implements TaskLoop {
     this.#pauses = new Pauses(base, this.#consumer, retryMs);
     const { setWarning, setTables } = this.#pauses.status;
     const context: SinkTaskContext = { ...base, pauses: this.#pauses, setWarning, setTables };
-    this.#task = await run.call("start()", () => plan.connector.start(plan.config, context));
+    this.#task = await this.#errors.untilStarted(() => plan.connector.start(plan.config, context));
     if (isCompared && run.id.task === 0) this.#hooks.compare(context);
   }
 

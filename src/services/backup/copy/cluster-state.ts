@@ -4,6 +4,7 @@ import { messageOf } from "../../../../base/message-of.ts";
 import { configSources } from "../../../client/admin/configs.ts";
 import { committedOffsets, nullIfNoGroup } from "../../../client/admin/groups.ts";
 import type { Client } from "../../../client/client.ts";
+import { RESTORED_FROM_SETTING } from "../../../common/config/restored-from.ts";
 import { readAllAcls } from "../../cluster-state/acls.ts";
 import { isDenied } from "../../cluster-state/entries.ts";
 import { listGroupKeys, readOffsets } from "../../cluster-state/offsets.ts";
@@ -29,6 +30,8 @@ export async function readTopicSettings(
     const isTiered = entries.some(({ name, value }) => name === "remote.storage.enable" && value === "true");
     const inherited = isTiered ? [...INHERITED, ...INHERITED_IF_TIERED] : INHERITED;
     for (const { name, value, configSource } of entries) {
+      // It is about this topic's id, which a restore replaces.
+      if (name === RESTORED_FROM_SETTING) continue;
       const source = configSources[configSource];
       if (value === null || (source !== "DYNAMIC_TOPIC_CONFIG" && !inherited.includes(name))) continue;
       (source === "DEFAULT_CONFIG" ? defaults : settings)[name] = value;

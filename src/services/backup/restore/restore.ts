@@ -22,6 +22,7 @@ import { groupsIn, restoreAccess, restoredGroups, restoreGroups, withoutCommitte
 import { type ExtrasPlan, planExtras } from "./extras.ts";
 import { inexactGroupsNotice } from "./inexact-groups.ts";
 import { leftBehind } from "./left-behind.ts";
+import { recordOrigin } from "./origin.ts";
 import { type RestoreContext, restorePartition, segmentsToRestore } from "./partition-restore.ts";
 import { type PartitionPlan, planRestore, type RestorePoint, type TopicPlan } from "./plan.ts";
 import { type Stage, select, type Wanted } from "./selection.ts";
@@ -228,6 +229,8 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   // This late, because records expire while a long restore runs.
   await checkRetention(context, unreleased, options);
   await setRetention(context, unreleased, problems);
+  const unrenamed = unreleased.filter((topic) => topic.target === topic.name);
+  await transfer.each(unrenamed, SMALL_REQUESTS, (topic) => recordOrigin(client, topic, notice));
   if (options.topics === null) await restorePolicies(client, backup, problems);
   await release(context, unreleased);
   for (const each of await violationsAmong(client, new Set(topics.map((topic) => topic.target)))) notice(each);

@@ -3,6 +3,7 @@ import { afterEach } from "bun:test";
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { RestoredFrom } from "../../../../common/config/restored-from.ts";
 import type { SinkRecord } from "../../../api/records.ts";
 import { type PausingTestTask, startPausing } from "../../sink-support/testing/pausing.ts";
 import { sinkContext, validated } from "../../sink-support/testing/sink.ts";
@@ -37,6 +38,7 @@ export class Lake {
   readonly groupOffsets: number[] = [];
   readonly #tasks: PausingTestTask[] = [];
   readonly #marks = new Map();
+  #restoredFrom: RestoredFrom | null = null;
 
   constructor(settings: Raw) {
     this.raw = {
@@ -63,6 +65,13 @@ export class Lake {
     }
   }
 
+  /** Gives the topic a new id, and leaves its first records. */
+  restore(topicId: string, end: number): void {
+    for (const records of this.log) records.splice(end);
+    this.#restoredFrom = { topicId: this.raw["test.topic.id"] as string, ends: this.log.map(({ length }) => length) };
+    this.raw["test.topic.id"] = topicId;
+  }
+
   async catalog(): Promise<Catalog> {
     return openCatalog((await validated(connector, this.raw)) as IcebergConfig, this.raw);
   }
@@ -80,7 +89,7 @@ export class Lake {
     const committedOffsets = async () => Array.from(this.log, (_, partition) => this.groupOffsets[partition] ?? null);
     const config = (await validated(connector, this.raw)) as IcebergConfig;
     const catalog = wrap(await this.catalog());
-    Object.assign(context, { committedOffsets });
+    Object.assign(context, { committedOffsets, restoredFrom: async () => this.#restoredFrom });
     const task = await startPausing(context, (own) => new IcebergSinkTask(config, own, catalog), this.#marks);
     this.#tasks.push(task);
     return { task, context, seen: Object.assign(seen, { places }) };

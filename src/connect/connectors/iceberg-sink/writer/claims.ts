@@ -5,7 +5,8 @@
  * succeeds only on top of a snapshot that still has this claim and these offsets.
  */
 import { assert } from "../../../../../base/assert.ts";
-import type { PartitionProgress, Progress } from "../table/progress.ts";
+import type { RestoredFrom } from "../../../../common/config/restored-from.ts";
+import { type PartitionProgress, type Progress, topicOfPartition } from "../table/progress.ts";
 
 interface Staleness {
   /** Another task has claimed a partition. */
@@ -40,6 +41,10 @@ export interface Claim {
 /** The ids of the partitions' topics, by partition name. */
 export type Partitions = ReadonlyMap<string, string | null>;
 
+/** Whether the table's offset is of a topic with another id. */
+export const hasOtherTopic = (progress: PartitionProgress | undefined, topicId: string | null): boolean =>
+  progress?.topicId !== undefined && progress.offset !== null && topicId !== null && progress.topicId !== topicId;
+
 export class Claims {
   readonly #table: string;
   readonly #owner = crypto.randomUUID().slice(-12);
@@ -54,20 +59,40 @@ export class Claims {
     return this.#claims.get(partition);
   }
 
-  /** The entries that take the partitions from their earlier owners. @throws if a topic is not the table's */
-  toClaim(partitions: Partitions, current: Progress): Progress {
-    const entries = Array.from(partitions, ([name, topicId]) => {
+  /**
+   * The entries that take the partitions from their earlier owners.
+   *
+   * A restored topic has the former topic's records up to the end of the restore. If that is offset 100, a table that
+   * was at 80 goes on at 80. One that was at 120 goes on at 100, because the records from there on are new ones.
+   * @throws if a topic is neither the table's nor restored from it
+   */
+  toClaim(partitions: Partitions, current: Progress, origins?: ReadonlyMap<string, RestoredFrom | null>): Progress {
+    const entries: Record<string, PartitionProgress> = {};
+    for (const [name, topicId] of partitions) {
       const { offset = null, topicId: known = null, first, lostUntil } = current[name] ?? {};
-      if (offset !== null && known !== null && topicId !== null && known !== topicId) {
+      if (offset === null || !hasOtherTopic(current[name], topicId)) {
+        entries[name] = this.#progressAt(offset, { topicId, first, lostUntil });
+        continue;
+      }
+      const topic = topicOfPartition(name);
+      const origin = origins?.get(topic) ?? null;
+      if (origin === null || origin.topicId !== known) {
         throw new Error(
           `Table ${this.#table} has ${name} of the topic with id ${known}, but the topic's id is ${topicId}: ` +
-            "it was created again, or is in another cluster. Write to a new table, or delete the connector and " +
-            "create it under a new name.",
+            "it was created again, or is in another cluster. Write to a new table, or drop this one. Only if the topic " +
+            "has none of the table's records may a connector with a new name write to it, or rows would be doubled.",
         );
       }
-      return [name, this.#progressAt(offset, { topicId, first, lostUntil })];
-    });
-    return Object.fromEntries(entries);
+      // A partition that was added after the backup has none of its former records.
+      const end = origin.ends[Number(name.slice(topic.length + 1))] ?? 0;
+      const atMost = (each: number | undefined): number | undefined => each && Math.min(each, end);
+      entries[name] = this.#progressAt(Math.min(offset, end), {
+        topicId,
+        first: atMost(first),
+        lostUntil: atMost(lostUntil),
+      });
+    }
+    return entries;
   }
 
   claimed(progress: Progress): void {

@@ -1,5 +1,6 @@
 /** Commits a task's records to one table, exactly once: the rows, and their offsets, in one snapshot. */
 import { assert } from "../../../../../base/assert.ts";
+import type { RestoredFrom } from "../../../../common/config/restored-from.ts";
 import type { TableState } from "../../../api/table-state.ts";
 import type { Properties } from "../format/metadata.ts";
 import type { TableOptions } from "../settings.ts";
@@ -7,6 +8,7 @@ import { ORPHAN_AGE_MS } from "../table/cleaner.ts";
 import { Deletes } from "../table/deletes.ts";
 import type { EndOffsets } from "../table/key-log-files.ts";
 import {
+  type PartitionProgress,
   type Progress,
   progressIn,
   progressNameOf,
@@ -19,13 +21,16 @@ import { nextSnapshot } from "../table/snapshots.ts";
 import { hasState, stateOf } from "../table/state.ts";
 import type { Attempt, Table } from "../table/table.ts";
 import { Batch } from "./batch.ts";
-import { Claims, type Partitions, StaleBatch } from "./claims.ts";
+import { Claims, hasOtherTopic, type Partitions, StaleBatch } from "./claims.ts";
 import { type Arrival, type Obstacle, Rebuilder } from "./rebuilder.ts";
 import { RowWriter } from "./row-writer.ts";
 import { Upkeep } from "./upkeep.ts";
 
 /** The files of an older batch are looked up before its commit: another engine may have taken them for orphans. */
 const UNCHECKED_AGE_MS = 600_000;
+
+const goesBack = (before: PartitionProgress | undefined, after: PartitionProgress | undefined): boolean =>
+  (after?.offset ?? 0) < (before?.offset ?? 0);
 
 export class TableWriter {
   readonly table: Table;
@@ -91,18 +96,33 @@ export class TableWriter {
     return this.#unconfirmed !== null;
   }
 
-  /** Fences the earlier owners of those partitions that this writer does not have yet. */
-  async claim(partitions: Partitions): Promise<void> {
+  /**
+   * Fences the earlier owners of those partitions that this writer does not have yet. Returns the partitions of which
+   * the table has records that a restore has not brought back.
+   */
+  async claim(
+    partitions: Partitions,
+    restoredFrom: (topic: string) => Promise<RestoredFrom | null>,
+  ): Promise<string[]> {
     const added = new Map([...partitions].filter(([name]) => this.claims.get(name) === undefined));
-    if (added.size === 0) return;
+    if (added.size === 0) return [];
     let claimed: Progress = {};
+    const ahead = new Set<string>();
     await this.table.commit(async () => {
       const state = await this.readState();
-      claimed = this.claims.toClaim(added, this.progress);
+      const origins = new Map<string, RestoredFrom | null>();
+      for (const [name, topicId] of added) {
+        const topic = topicOfPartition(name);
+        if (hasOtherTopic(this.progress[name], topicId) && !origins.has(topic))
+          origins.set(topic, await restoredFrom(topic));
+      }
+      claimed = this.claims.toClaim(added, this.progress, origins);
+      for (const name of added.keys()) if (goesBack(this.progress[name], claimed[name])) ahead.add(name);
       return await nextSnapshot(this.table, { operation: "append", state: this.#withProgress(state, claimed) });
     });
     this.claims.claimed(claimed);
     for (const name of added.keys()) this.#claimedTopics.add(topicOfPartition(name));
+    return [...ahead];
   }
 
   /** The table's state. The writer learns from it which topics the table's rows are of. */
@@ -269,8 +289,10 @@ export class TableWriter {
   #withProgress(state: Properties, changes: Progress): Properties {
     const { connector } = this.#options;
     const before = progressIn(state, connector);
-    const goesBack = Object.entries(changes).some(([name, { offset }]) => (offset ?? 0) < (before[name]?.offset ?? 0));
-    assert(!goesBack, "a commit never lowers an offset");
+    for (const [name, next] of Object.entries(changes)) {
+      const isRestored = next.topicId !== before[name]?.topicId;
+      assert(isRestored || !goesBack(before[name], next), "a commit never lowers an offset of the same topic");
+    }
     return { ...state, [progressNameOf(connector)]: JSON.stringify({ ...before, ...changes }) };
   }
 }
