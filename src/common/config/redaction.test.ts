@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { hideInline, isSecretName, redactorOf } from "./redaction.ts";
+import { addressIn, hideInline, isSecretName, redactorOf } from "./redaction.ts";
 
 test.each([
   "http://h/?a=1&api_key=hunter2",
@@ -26,4 +26,18 @@ test("the secrets of Java's connectors are known by their names", () => {
   const secret = ["sensitive.headers", "s3.sse.customer.key", "azblob.account.key", "tls.passphrase"];
   const names = [...secret, "message.key.columns", "key.converter", "aws.access.key.id"];
   expect(names.filter(isSecretName)).toEqual(secret);
+});
+
+test.each([
+  ["jdbc:postgresql://db:5432/shop?sslmode=require", "jdbc:postgresql://db:5432/shop?sslmode=require"],
+  ["jdbc:mysql://db/shop?user=u&password=a@b;c&d", "jdbc:mysql://db/shop?user=u&password=[hidden]"],
+  ["jdbc:sqlserver://db;PWD=a;b", "jdbc:sqlserver://db;PWD=[hidden]"],
+  ["https://token:a@b@search:9200/", "https://[hidden]@search:9200/"],
+  ["https://h/hook?sig=a", "https://h/hook?sig=[hidden]"],
+  ["https://u:a?b@h/", null],
+  ["https://h/token=a", null],
+  ["https://u:a b@h/", null],
+  ["a password", null],
+])("the address in %s is %p", (text, address) => {
+  expect(addressIn(text)).toBe(address);
 });

@@ -62,3 +62,20 @@ function wordsIn(text: string, word: string): [start: number, end: number][] {
   }
   return ranges;
 }
+
+/**
+ * A URL, or a list of them, without its user part, and without all that follows the name of its first secret parameter,
+ * since users do not always escape a password. What remains says where the URL leads. Null for any other text.
+ */
+export function addressIn(text: string): string | null {
+  const [, scheme, head = "", query = ""] = /^((?:jdbc:)?[a-z][a-z\d]*:\/\/)([^\s?;#]*)([?;#]\S*)?$/i.exec(text) ?? [];
+  // In the second case the head may end within a password.
+  if (scheme === undefined || (query.includes("@") && !/^[\w.-]+(:\d+)?\/[^@]*$/.test(head))) return null;
+  if (inlineSecretsIn(head).length > 0) return null;
+  const secret = query
+    .matchAll(/([^?;#&=]*)=/g)
+    .find(([parameter, name = ""]) => isSecretName(name) || inlineSecretsIn(`${parameter}x`).length > 0);
+  const shownQuery = secret === undefined ? query : query.slice(0, secret.index + secret[0].length) + HIDDEN;
+  const shown = scheme + head.replace(/^.*@/, `${HIDDEN}@`) + shownQuery;
+  return inlineSecretsIn(shown).every((each) => each === HIDDEN) ? shown : null;
+}

@@ -37,6 +37,11 @@ test.each([
   expect(hideInline(text)).toBe(expected);
 });
 
+test("a URL with a password shows where it leads, unless it is declared a password", async () => {
+  configs.set("a", { ...stored, pin: "https://h/hunter2?token=hunter2" });
+  expect(await shown()).toMatchObject({ target: "postgres://[hidden]@db/shop", pin: "[hidden]" });
+});
+
 test("no response has a password", async () => {
   state.trace = "Login with hunter2 failed; hunter1 too, and http://u:hunter5@h";
   state.offsets = [{ partition: { url: "http://u:hunter6@h" }, offset: null }];

@@ -1,6 +1,6 @@
 /** Hides the passwords in configs and texts. */
 
-import { HIDDEN, hideInline, redactorOf } from "../../common/config/redaction.ts";
+import { addressIn, HIDDEN, hideInline, redactorOf } from "../../common/config/redaction.ts";
 import type { RawConfig } from "../api/settings.ts";
 import type { TaskRunner } from "../worker/types.ts";
 
@@ -12,17 +12,27 @@ export class Secrets {
   readonly shown: RawConfig;
   readonly #redact: (text: string) => string;
 
-  private constructor(config: RawConfig, names: ReadonlySet<string>) {
+  private constructor(config: RawConfig, names: ReadonlySet<string>, addresses: ReadonlyMap<string, string>) {
     const shown = Object.entries(config).map(([name, value]) => [
       name,
-      names.has(name) && value !== "" ? HIDDEN : hideInline(value),
+      names.has(name) && value !== "" ? (addresses.get(name) ?? HIDDEN) : hideInline(value),
     ]);
     this.shown = Object.fromEntries(shown);
     this.#redact = redactorOf(config, names);
   }
 
   static async of(worker: Pick<TaskRunner, "secretNames">, config: RawConfig): Promise<Secrets> {
-    return new Secrets(config, await worker.secretNames(config));
+    const names = await worker.secretNames(config);
+    // A URL that is a secret only for the password that it may have shows where it leads, so that a change is noticed.
+    const addresses = new Map<string, string>();
+    for (const name of names) {
+      const text = config[name] ?? "";
+      const address = addressIn(text);
+      if (address === null) continue;
+      const isJdbc = name === "connection.url" && text.startsWith("jdbc:");
+      if (isJdbc || !(await worker.secretNames({ ...config, [name]: "none" })).has(name)) addresses.set(name, address);
+    }
+    return new Secrets(config, names, addresses);
   }
 
   hideIn(text: string): string {

@@ -1,8 +1,8 @@
 /** The settings with which `odradek reread` asks a source to read a table again. */
+import { REREAD_REQUEST } from "../../common/config/reread-request.ts";
 import type { RawConfig } from "../api/settings.ts";
 
-/** Followed by a table's topic, it is a setting of the source. Each new value asks for one reading of that table. */
-export const REREAD_REQUEST = "odradek.reread.request.";
+export { REREAD_REQUEST };
 
 /**
  * Such a setting is only compared with its earlier value. It has no variable, so it cannot reach a secret or a file.

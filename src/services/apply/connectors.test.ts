@@ -119,6 +119,15 @@ test.each<[string, Config, Config, PlanOptions["passwords"], number, number]>([
     1,
     0,
   ],
+  [
+    "a URL is the same if the worker hides all after its password",
+    { url: URL_WITH("[hidden]") },
+    { url: URL_WITH("a&ssl=true") },
+    "compare",
+    0,
+    1,
+  ],
+  ["a request for a snapshot is no drift", { "odradek.reread.request.t": "1" }, {}, "compare", 0, 0],
   ["--update-passwords sets it", { pin: "[hidden]" }, { pin: "1" }, "replace", 1, 0],
   ["another change sets it too", { pin: "[hidden]" }, { pin: "1", a: "1" }, "compare", 1, 0],
   ["a hidden password that the file lacks is removed", { pin: "[hidden]" }, {}, "compare", 1, 0],
@@ -159,4 +168,11 @@ test.each([
     ]),
   );
   expect([leftOut.length, leftOut[0]]).toEqual([count, "password in a.password of connector b"]);
+});
+
+test("a change keeps the requests for snapshots, and an export leaves them out", async () => {
+  const fake = workersWith({ c: { config: { "odradek.reread.request.t": "1" } } });
+  await runPlan(await planned(fake, { config: { a: "1" } }), () => {});
+  expect(fake.bodies).toEqual([{ name: "c", "connector.class": "Sink", a: "1", "odradek.reread.request.t": "1" }]);
+  expect((await exportConnectors(fake.workers, () => {}))[0].spec).toEqual({ class: "Sink", config: {} });
 });

@@ -1,6 +1,7 @@
 /** KafkaConnector: plans the changes to a Connect cluster, and exports its connectors. */
 
-import { HIDDEN, hideInline, isSecretName, redactorOf } from "../../common/config/redaction.ts";
+import { addressIn, HIDDEN, hideInline, isSecretName, redactorOf } from "../../common/config/redaction.ts";
+import { REREAD_REQUEST } from "../../common/config/reread-request.ts";
 import { HttpError } from "../../common/http/errors.ts";
 import type { Workers } from "../http/connect/workers.ts";
 import type { Declared, Exported } from "./documents.ts";
@@ -51,7 +52,15 @@ function shown(value: string, isSecret: boolean): string {
   return isSecret && value !== "" && !/^\$\{[^}:]+:[^}]+\}$/.test(value) ? HIDDEN : hideInline(value);
 }
 
-function configOf({ name, spec }: Connector): Config {
+const isRequest = ([key]: readonly [string, string]): boolean => key.startsWith(REREAD_REQUEST);
+
+/** A source may not have begun the snapshots that it was asked for, so a new config keeps those requests. */
+export const withRequestsOf = (current: Config, config: Config): Config => ({
+  ...Object.fromEntries(Object.entries(current).filter(isRequest)),
+  ...config,
+});
+
+export function configOf({ name, spec }: Connector): Config {
   return {
     ...spec.config,
     name,
@@ -74,7 +83,7 @@ export async function planConnectors(workers: Workers, connectors: readonly Conn
 
 async function planConnector(workers: Workers, connector: Connector, current: Existing | undefined, plan: Plan) {
   const { name, spec } = connector;
-  const config = configOf(connector);
+  const config = withRequestsOf(current?.config ?? {}, configOf(connector));
   const state = spec.state ?? (spec.pause ? "paused" : "running");
   const keys = differingKeys(name, config, current?.config ?? {}, plan);
   const secrets = keys.length === 0 ? new Set<string>() : await checkConfig(workers, connector, config, plan);
@@ -115,7 +124,8 @@ function differingKeys(name: string, wanted: Config, current: Config, plan: Plan
     if (from === to || key === "name") continue;
     const isExportedMask = to?.includes(HIDDEN) && from !== undefined && (to === HIDDEN || to === hideInline(from));
     if (isExportedMask) continue;
-    const isMasked = from?.includes(HIDDEN) && to !== undefined && (from === HIDDEN || from === hideInline(to));
+    const isMasked =
+      from?.includes(HIDDEN) && to !== undefined && [HIDDEN, hideInline(to), addressIn(to)].includes(from);
     if (isMasked && plan.options.passwords !== "replace") hasHidden = true;
     else differing.push(key);
   }
@@ -166,6 +176,7 @@ export async function exportConnectors(workers: Workers, leaveOut: (what: string
     const secrets = secretNamesOf(config, validation);
     const { name: _, "connector.class": plugin, "tasks.max": tasks, ...rest } = config;
     const settings = Object.keys(rest)
+      .filter((key) => !key.startsWith(REREAD_REQUEST))
       .sort()
       .map((key) => [key, shown(rest[key] ?? "", secrets.has(key))] as const);
     for (const [key, value] of settings)

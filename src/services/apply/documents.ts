@@ -7,6 +7,7 @@ import { isPolicyName, POLICY_NAME_RULE, PolicyError, policyOf } from "../../bro
 import { nearest } from "../../common/config/spelling.ts";
 import { shownKey } from "../../common/files/shown-key.ts";
 import { COMPATIBILITY_LEVELS } from "../../common/schemas/compatibility.ts";
+import { plainSettingValue } from "../http/setting-units.ts";
 
 export const STRIMZI_GROUP = "kafka.strimzi.io";
 export const OWN_GROUP = "odradek";
@@ -99,6 +100,19 @@ const topicConfig = v.optional(
     mapping,
     v.transform((all) => Object.fromEntries(Object.entries(all).filter(([, value]) => value !== null))),
     v.record(v.string(), configValue),
+    v.rawTransform(({ dataset, addIssue }) => {
+      const plain = Object.entries(dataset.value).map(([key, value]): [string, string] => {
+        try {
+          return [key, plainSettingValue(key, value)];
+        } catch (failure) {
+          if (!(failure instanceof RangeError)) throw failure;
+          const path: [v.UnknownPathItem] = [{ type: "unknown", origin: "value", input: null, key, value: null }];
+          addIssue({ message: `is invalid: ${failure.message.replace(/\.$/, "")}`, path });
+          return [key, value];
+        }
+      });
+      return Object.fromEntries(plain);
+    }),
   ),
   {},
 );

@@ -7,6 +7,7 @@ import { aclsOf } from "./acls.ts";
 import { inBatches } from "./plan.ts";
 import { readDeclarations } from "./read.ts";
 import { inRegistrationOrder } from "./schemas.ts";
+import { declare } from "./testing/plans.ts";
 
 const workingDirectory = mkdtempSync(join(tmpdir(), "odradek-apply-"));
 afterAll(() => rmSync(workingDirectory, { recursive: true }));
@@ -145,4 +146,11 @@ test("a schema is registered after those that it refers to", () => {
 
 test("batches stay within their weight, and a heavy item goes alone", () => {
   expect(inBatches([900, 900, 900, 5000, 1], (weight) => weight)).toEqual([[900, 900], [900], [5000], [1]]);
+});
+
+test("a topic's settings may have units", () => {
+  const topic = (config) => declare(["KafkaTopic", "t", { config }]).KafkaTopic[0].spec.config;
+  const plain = { "retention.ms": "2592000000", "retention.bytes": "1073741824", "segment.ms": "5" };
+  expect(topic({ "retention.ms": "30d", "retention.bytes": "1GiB", "segment.ms": 5 })).toEqual(plain);
+  expect(() => topic({ "retention.ms": "6M" })).toThrow("M could be minutes or months");
 });

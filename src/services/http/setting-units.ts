@@ -66,3 +66,9 @@ export function plainValue(name: string, unit: SettingUnit, given: string): stri
   if (unit !== "bytes" && scaled % divisor !== 0n) throw new RangeError(`${name} must be a whole number of ${unit}.`);
   return String(scaled / divisor);
 }
+
+/** The value as Kafka takes it. The broker judges one that is no number with a unit. @throws RangeError */
+export function plainSettingValue(name: string, text: string): string {
+  const unit = name.endsWith("_byte_rate") ? "bytes" : unitOf(name);
+  return unit !== null && /^(\d[\d. ]*[a-z]|unlimited$|forever$)/i.test(text) ? plainValue(name, unit, text) : text;
+}

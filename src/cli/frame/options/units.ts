@@ -1,22 +1,22 @@
 /** Durations and sizes with a unit, such as `7d` and `10GB`, in flags and in the values of settings. */
 import type { SettingUnit } from "../../../services/http/admin-types.ts";
-import { plainValue, unitOf } from "../../../services/http/setting-units.ts";
+import { plainSettingValue, plainValue } from "../../../services/http/setting-units.ts";
 import { UsageError } from "./syntax.ts";
 
-/** A plain number stays as it is. @throws UsageError */
-export function plainNumber(name: string, unit: SettingUnit, text: string): string {
+function withUsageError(convert: () => string): string {
   try {
-    return plainValue(name, unit, text);
+    return convert();
   } catch (cause) {
     throw cause instanceof RangeError ? new UsageError(cause.message) : cause;
   }
 }
 
-/** The value as Kafka takes it. The broker judges one that is no number with a unit. @throws UsageError */
-export function plainSetting(name: string, text: string): string {
-  const unit = name.endsWith("_byte_rate") ? "bytes" : unitOf(name);
-  return unit !== null && /^(\d[\d. ]*[a-z]|unlimited$|forever$)/i.test(text) ? plainNumber(name, unit, text) : text;
-}
+/** A plain number stays as it is. @throws UsageError */
+export const plainNumber = (name: string, unit: SettingUnit, text: string): string =>
+  withUsageError(() => plainValue(name, unit, text));
+
+/** The value as Kafka takes it. @throws UsageError */
+export const plainSetting = (name: string, text: string): string => withUsageError(() => plainSettingValue(name, text));
 
 /** For a flag that needs a unit, because a plain number could be in any. @throws UsageError */
 export function durationMs(flag: string, text: string): number {

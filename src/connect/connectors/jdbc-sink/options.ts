@@ -43,7 +43,7 @@ export const followsKeys = ({ insertMode, keyMode }: SinkOptions): boolean =>
 export const commonSettings = {
   "connection.url": {
     type: "password",
-    doc: "jdbc:postgresql://HOST:PORT/DATABASE, or the same with mysql or mariadb. It is hidden like a password, because it may contain one.",
+    doc: "jdbc:postgresql://HOST:PORT/DATABASE, or the same with mysql or mariadb. A password in it is hidden.",
   },
   "connection.password": { type: "password", default: null, doc: "The user's password." },
   "connection.sslmode": { type: "string", default: null, oneOf: SSL_MODES, doc: "As in libpq; prefer by default." },
