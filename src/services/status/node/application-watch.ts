@@ -19,7 +19,7 @@ import { type CoordinatedPartition, findHangingTransactions } from "../applicati
 import { HeldQueues } from "../applications/held-queues.ts";
 import type { LedLog } from "../applications/led-log.ts";
 import { pausedPartitions } from "../applications/paused-sinks.ts";
-import { type ReadPosition, StalledGroups } from "../applications/stalled-groups.ts";
+import { connectorOf, type ReadPosition, StalledGroups } from "../applications/stalled-groups.ts";
 import { WaitingRecords } from "../applications/waiting-records.ts";
 import type { Announcement } from "../notifications/announcements.ts";
 import type { ApplicationReport, OpenTransactionFacts } from "../verdict/application-facts.ts";
@@ -30,6 +30,7 @@ const WORK = "checking applications";
 /** The coordinators are not asked about a transaction whose producer has written since. */
 const IDLE_TRANSACTION_MS = 10_000;
 const POSITIONS_PER_REQUEST = 2_000;
+const SINKS_MAX = 500;
 /** Apache's workers do not mark their topics. This matches names such as connect-status-2 and mm2-status.a.internal. */
 const STATUS_TOPIC_NAME = /status/i;
 /** A gap counts as lasting only if the checks follow each other within this time. */
@@ -107,6 +108,10 @@ export class ApplicationWatch {
     ]);
     const connectGroups = await inSlices(clock, WORK, this.#connectGroups());
     const paused = await inSlices(clock, WORK, pausedPartitions(this.#active, this.#broker.clusterClock.nowMs()));
+    const sinks = this.#active
+      .map(({ group, clientId }) => ({ group, connector: connectorOf(clientId) ?? "" }))
+      .filter(({ connector }) => connector !== "")
+      .slice(0, SINKS_MAX);
     this.#active = [];
     const stallMs = this.#broker.config.get("odradek.status.group.stall.ms");
     const heldQueues = await inSlices(clock, WORK, this.#queues.find([...this.#broker.sharePartitions.all()], stallMs));
@@ -114,7 +119,7 @@ export class ApplicationWatch {
     const firstMs = this.#gap !== null && lastMs - this.#gap.lastMs < CONSECUTIVE_MS ? this.#gap.firstMs : lastMs;
     this.#gap = reason === null ? null : { firstMs, lastMs };
     const gap = reason === null ? undefined : { reason, lastedMs: lastMs - firstMs };
-    return { hanging, stalled, heldQueues, paused, connectUnits, connectGroups, uncleanable, gap };
+    return { hanging, stalled, heldQueues, paused, sinks, connectUnits, connectGroups, uncleanable, gap };
   }
 
   /** @throws KafkaError rather than leave a transaction out */

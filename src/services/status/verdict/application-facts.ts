@@ -66,6 +66,8 @@ export interface ApplicationReport {
   readonly heldQueues?: readonly HeldQueue[] | undefined;
   readonly paused: readonly PausedPartition[];
   readonly connectUnits: readonly ConnectUnit[];
+  /** The groups whose members are a sink's tasks. Absent up to 1.0.0-rc.3. */
+  readonly sinks?: readonly { readonly group: string; readonly connector: string }[] | undefined;
   /** Absent up to 1.0.0-rc.2. */
   readonly connectGroups?: ConnectGroups | undefined;
   /** Of all its replicas. */

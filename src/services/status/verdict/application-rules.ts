@@ -129,6 +129,7 @@ export function applicationRules(facts: StatusFacts): Finding[] {
     ...hangingFindings(reports.flatMap(({ hanging }) => hanging).filter(isVisible), facts),
     ...Array.from(Map.groupBy(paused, ({ group }) => group).values(), pausedFinding),
     ...ofConnectors,
+    ...unseenFindings(facts),
     ...stalled.map((each) => stalledFinding(each, facts)),
     ...queues.map((each) => queueFinding(each, facts)),
     ...reports.flatMap(({ broker, uncleanable }) =>
@@ -171,9 +172,10 @@ function connectorFindings(units: readonly ConnectUnit[], nowMs: number): Findin
   if (own === undefined || own.state === "PAUSED" || own.state === "STOPPED") return [];
   const subject = own.connector;
   const name = `Connector ${quoted(subject)}`;
-  const path = `/connectors/${isTypable(subject) ? encodeURIComponent(subject) : "NAME"}`;
+  const command = (action: string): string =>
+    `\`odradek connectors ${action} ${isTypable(subject) ? shellWord(subject) : "NAME"}\``;
   const details = ({ worker }: ConnectUnit): string =>
-    `\`GET ${path}/status\` at worker ${quoted(worker)} has the cause.`;
+    `${command("show")} on the machine of worker ${quoted(worker)} prints the cause.`;
   const findings: Finding[] = [];
   const failed = units.filter(({ state }) => state === "FAILED");
   const stalled = units.find(
@@ -192,7 +194,7 @@ function connectorFindings(units: readonly ConnectUnit[], nowMs: number): Findin
       subject,
       message: `${name} has ${failed.includes(own) ? "failed" : counted(failed.length, "failed task")}.`,
       effect: "What has failed copies nothing, and does not restart by itself.",
-      fix: `${details(failed[0])} Remove the cause, and send \`POST ${path}/restart?includeTasks=true\`.`,
+      fix: `${details(failed[0])} Remove the cause, and run ${command("restart")} there.`,
     });
   } else if (stalled !== undefined) {
     const message = `${name} makes no progress in task ${stalled.task}.`;
@@ -215,6 +217,25 @@ function connectorFindings(units: readonly ConnectUnit[], nowMs: number): Findin
     });
   }
   return findings;
+}
+
+/** A standalone worker writes no status to Kafka, so only the groups of its sinks show that it exists. */
+function unseenFindings(facts: StatusFacts): Finding[] {
+  if (applicationCoverage(facts) !== "checked") return [];
+  const reports = reportsIn(facts).flatMap(({ applications }) => applications ?? []);
+  const seen = new Set(reports.flatMap(({ connectUnits }) => connectUnits.map(({ connector }) => connector)));
+  const unseen = reports
+    .flatMap(({ sinks = [] }) => sinks)
+    .filter(({ group, connector }) => !seen.has(connector) && facts.mayDescribe("GROUP", group))
+    .map(({ connector }) => quoted(connector));
+  if (unseen.length === 0) return [];
+  const finding: Finding = {
+    code: "connector-unseen",
+    message: `This check cannot see the worker of ${someOf([...new Set(unseen)].sort())}, which publishes no status.`,
+    effect: "A failed task or an incomplete copy of a standalone worker is not reported here.",
+    fix: "Run `odradek connectors list` on that worker's machine, or use a distributed worker.",
+  };
+  return [finding];
 }
 
 /** For the partitions of one group. The one that has waited longest is explained. */

@@ -165,6 +165,8 @@ const applications = {
   "connector-without-worker": { severity: "problem", procedure: "status.md#a-connector-has-failed",
     sparesCluster: true, effect: "That worker's tasks copy nothing.",
     text: "The distributed worker that ran a connector has left its group without stopping it." },
+  "connector-unseen": { severity: "note", procedure: "status.md#a-connector-has-failed", sparesCluster: true,
+    text: "A sink runs on a standalone worker, whose tasks and copies the brokers cannot check." },
   "sink-paused": { severity: "problem", procedure: "status.md#a-sink-has-paused", sparesCluster: true,
     mayQuoteSecrets: true, effect: "The later records of that partition wait.",
     text: "A sink has paused a partition for over 10 seconds, at a record that its target rejects." },

@@ -218,6 +218,15 @@ test.each([
   expect([codesIn(verdict), verdict.survivesAnyNode]).toEqual([expected, true]);
 });
 
+test("the verdict says that it cannot see the worker of a sink without a status", () => {
+  const sinks = [{ group: "connect-copy", connector: "copy" }];
+  const unit = { topic: "s", connector: "copy", task: null, worker: "w", state: "RUNNING", incompleteTables: [] };
+  const unseen = verdictOf([], [{ sinks }, {}, {}].map(withApplications));
+  expect([codesIn(unseen), unseen.state, unseen.survivesAnyNode]).toEqual([["connector-unseen"], "ok", true]);
+  expect(unseen.summary).toStartWith("Nothing is wrong, as far as the brokers can see.");
+  expect(codesIn(verdictOf([], [{ sinks }, { connectUnits: [unit] }, {}].map(withApplications)))).toEqual([]);
+});
+
 test.each([
   ["has left its group", {}, {}, ["connector-without-worker"]],
   ["is a member", {}, { workers: ["w:8083"] }, []],

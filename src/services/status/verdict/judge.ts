@@ -100,8 +100,11 @@ export function conclude(parts: Omit<ClusterVerdict, "state" | "summary" | "surv
     ...(silenced.length > 0 ? [counted(silenced.length, "silenced finding")] : []),
   ];
   const brokers = parts.nodes.flatMap(({ id, roles }) => (roles.includes("broker") ? id : []));
+  const seesAll = !active.some(({ code }) => code === "connector-unseen");
   const summary = [
-    counts.length === 0 ? "Nothing is wrong." : `Found ${listed(counts)}.`,
+    counts.length === 0
+      ? `Nothing is wrong${seesAll ? "" : ", as far as the brokers can see"}.`
+      : `Found ${listed(counts)}.`,
     ...(isIntact && problems === 0 ? [hostNamer(parts.nodes)(outlook(parts.losses, survivesAnyNode, brokers))] : []),
   ].join(" ");
   return { ...parts, findings, state: worst === "note" ? "ok" : worst, summary, survivesAnyNode };
