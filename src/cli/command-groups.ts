@@ -24,7 +24,7 @@ const groups: Readonly<Record<string, string>> = {
   Schemas: `schemas avro-console-producer avro-console-consumer protobuf-console-producer protobuf-console-consumer
     json-schema-console-producer json-schema-console-consumer`,
   "Streams and Connect": `streams streams-groups streams-application-reset connect-standalone connect-distributed
-    iceberg compare reread`,
+    connectors iceberg compare reread`,
   Measure: "producer-perf-test consumer-perf-test e2e-latency",
   "Scripts and ZooKeeper": `install-scripts completion server-start server-stop run-class zookeeper-server-start
     zookeeper-server-stop zk-server zk-cli zookeeper-shell import-zookeeper`,

@@ -279,6 +279,11 @@ export const tools: Readonly<Record<string, ToolEntry>> = {
     own: true,
     load: () => import("./odradek-commands/compare.ts"),
   },
+  connectors: {
+    summary: "List, show, create, pause, resume, restart and delete the connectors of Connect.",
+    own: true,
+    load: () => import("./odradek-commands/connectors/command.ts"),
+  },
   "delete-key": {
     summary: "Delete a key from a compacted topic, in every partition that has it.",
     own: true,

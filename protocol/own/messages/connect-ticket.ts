@@ -10,6 +10,13 @@ export interface ConnectTicketRequest {
   readonly request: string;
   /** Without it, the result is a new ticket. With it, the result is its `WorkerCaller`. */
   readonly ticket?: string;
+  /** The result is a `WorkerPolicy` instead. Brokers up to 1.0.0-rc.3 ignore it, and return a ticket. */
+  readonly describesPolicy?: boolean;
+}
+
+export interface WorkerPolicy {
+  /** The cluster is one of `odradek init`, so its workers require a login also on a listener that their file names. */
+  readonly requiresLogin: boolean;
 }
 
 export interface WorkerCaller {

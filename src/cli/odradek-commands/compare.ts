@@ -1,22 +1,31 @@
 /** `odradek compare`: checks the tables of a JDBC or Iceberg sink against those of its change capture source. */
 
+import { statSync } from "node:fs";
 import { messageOf } from "../../../base/message-of.ts";
-import { counted } from "../../../base/text.ts";
 import { ConfigError } from "../../connect/api/errors.ts";
 import type { RawConfig } from "../../connect/api/settings.ts";
-import { compare, type Result, type TableResult } from "../../connect/compare/compare.ts";
-import { openCopy, openSource, pipelineOf } from "../../connect/compare/connectors.ts";
-import type { Copy, Source } from "../../connect/compare/sides.ts";
+import type { Result } from "../../connect/compare/compare.ts";
+import { type ComparisonRequest, compareConnectors } from "../../connect/compare/request.ts";
 import { CLASS_NAME } from "../../connect/connectors/iceberg-sink/settings.ts";
-import { parseConnectorFiles } from "../../connect/launch/connector-files.ts";
+import type { ConnectorFile } from "../../connect/herder/connect-herder.ts";
+import type { ComparisonState } from "../../connect/rest/comparisons.ts";
+import { isCaptureSource } from "../../connect/settings/reread-requests.ts";
 import { surroundingsOf, Variables } from "../../connect/worker/config/variables.ts";
 import type { ToolContext } from "../frame/context.ts";
 import { CommandFailed, jsonOption, type OptionValues, ToolError, tool } from "../frame/tool.ts";
-import { type ReportedState, reportedStates, requestReread, workerOf, workerOptions } from "./reread.ts";
+import { callWorker, connectorPath, workerOf, workerOptions } from "./common/connect-worker.ts";
+import { connectorsIn } from "./common/connector-files.ts";
+import { isUncompared, reportOf, shown, stateLine } from "./compare-report.ts";
+import { type ReportedState, reportedStates, requestReread } from "./reread.ts";
 
 const options = {
-  source: { value: "file", required: true, help: "The config of the PostgreSQL, MySQL or MariaDB source connector." },
-  sink: { value: "file", help: "The config of the JDBC or Iceberg sink connector." },
+  source: {
+    value: "name|file",
+    required: true,
+    help: "The PostgreSQL, MySQL or MariaDB source: a connector of the worker, or a file of properties, JSON or YAML.",
+  },
+  sink: { value: "name|file", help: "The JDBC or Iceberg sink. Default: the one in the source's file." },
+  file: { value: "file", short: "f", help: "A file of `odradek apply`, whose connectors --source and --sink name." },
   warehouse: {
     value: "location",
     conflicts: ["sink"],
@@ -39,7 +48,7 @@ const options = {
   ...workerOptions,
   url: {
     ...workerOptions.url,
-    help: `${workerOptions.url.help} If one is given, the states of its tables are shown too.`,
+    help: `${workerOptions.url.help} It compares the connectors that it runs, and shows their tables' states.`,
   },
   "worker-config": { value: "file", help: "The worker's settings, if the configs use its config providers." },
   ...jsonOption(),
@@ -47,7 +56,11 @@ const options = {
 
 type Options = OptionValues<typeof options>;
 
-const WAIT_MS = 30_000;
+interface Outcome {
+  readonly names: readonly [source: string, sink: string];
+  readonly result: Result;
+}
+
 const listOf = (text: string | undefined): string[] => text?.split(",").map((each) => each.trim()) ?? [];
 
 export const command = tool({
@@ -56,39 +69,26 @@ export const command = tool({
     if (Math.min(given["wait-ms"] ?? 0, given["max-rows"]) < 0) {
       throw new ToolError("--wait-ms and --max-rows must not be negative.");
     }
-    const worker = given["worker-config"] === undefined ? [] : context.readProperties(given["worker-config"]);
-    const surroundings = { ...surroundingsOf(context.io.workingDirectory), environment: context.io.env };
-    const variables = new Variables(Object.fromEntries(worker), surroundings);
-    const redactions: ((message: string) => string)[] = [];
-    const redacted = (message: string): string => redactions.reduce((text, redact) => redact(text), message);
-    const configIn = (path: string): RawConfig => {
-      const [file] = parseConnectorFiles([[path, context.readFile(path)]]);
-      const { config, errors, redact } = variables.resolve({ name: file?.name ?? "", ...file?.config }, true);
-      if (errors[0] !== undefined) throw errors[0];
-      redactions.push(redact);
-      return config;
+    const request: ComparisonRequest = {
+      topics: listOf(given.topics),
+      ignoredColumns: listOf(given["ignore-columns"]),
+      waitMs: given["wait-ms"] ?? null,
+      differencesMax: given["max-rows"],
     };
-    let source: RawConfig;
-    let sink: RawConfig;
-    let result: Result;
-    try {
-      source = configIn(given.source);
-      sink = given.sink === undefined ? icebergSinkOf(given, context) : configIn(given.sink);
-      result = await run(source, sink, given, context);
-    } catch (cause) {
-      if (cause instanceof ToolError) throw cause;
-      throw new (cause instanceof ConfigError ? ToolError : CommandFailed)(redacted(messageOf(cause)), { cause });
-    }
-    const tables = result.tables.map((each) => ({ ...each, error: each.error && redacted(each.error) }));
+    const isAtWorker = given.file === undefined && !isFile(given.source, context);
+    const comparing = (isAtWorker ? compareAtWorker : compareFiles)(request, given, context);
+    const { names, result } = await comparing.finally(() => context.progress(null));
+    const { tables } = result;
     const differing = tables.filter(({ error, differingCount }) => error === null && differingCount > 0);
     const topics = differing.flatMap((table) => (table.canBeReread ? table.topics : []));
     const keyless = differing.flatMap((table) => (table.canBeReread ? [] : shown(table.table)));
-    const states = await statesOf([source.name ?? "", sink.name ?? ""], given, context);
-    if (given.json) context.printJson({ ...result, tables, states });
-    else for (const line of [...reportOf({ ...result, tables }), ...(states ?? []).map(stateLine)]) context.print(line);
+    const hasWorker = isAtWorker || given.repair || (given.url ?? context.io.env.ODRADEK_CONNECT_URL) !== undefined;
+    const states = hasWorker ? await statesOf(names, given, context) : null;
+    if (given.json) context.printJson({ ...result, states });
+    else for (const line of [...reportOf(result), ...(states ?? []).map(stateLine)]) context.print(line);
     if (given.repair && topics.length > 0) {
-      await requestReread({ ...workerOf(given, context), connector: source.name }, topics);
-      if (!given.json) context.print(`Asked ${source.name} to read again: ${topics.join(", ")}`);
+      await requestReread({ ...workerOf(given, context), connector: names[0] }, topics);
+      if (!given.json) context.print(`Asked ${names[0]} to read again: ${topics.join(", ")}`);
     } else if (!given.json && topics.length > 0) context.print(`To repair: odradek reread ${topics.join(" ")}`);
     if (!given.json && keyless.length > 0)
       context.print(`A snapshot needs a key. First add a primary key to the source of: ${keyless.join(", ")}`);
@@ -96,13 +96,12 @@ export const command = tool({
   },
 });
 
-/** Null if no worker is named, or it does not respond: the comparison holds without it. */
+/** Null if the worker does not respond: the comparison holds without it. */
 async function statesOf(
   connectors: readonly string[],
   given: Options,
   context: ToolContext,
 ): Promise<ReportedState[] | null> {
-  if (!given.repair && (given.url ?? context.io.env.ODRADEK_CONNECT_URL) === undefined) return null;
   const wanted = listOf(given.topics);
   try {
     const states = await reportedStates(workerOf(given, context), connectors);
@@ -113,9 +112,8 @@ async function statesOf(
   }
 }
 
-function icebergSinkOf(given: Options, context: ToolContext): RawConfig {
-  const { warehouse, "catalog-uri": uri, namespace = "kafka" } = given;
-  if (warehouse === undefined) throw new ToolError("Give --sink, or --warehouse for the tables of odradek iceberg.");
+function icebergSinkOf(warehouse: string, given: Options, context: ToolContext): RawConfig {
+  const { "catalog-uri": uri, namespace = "kafka" } = given;
   const isPath = uri === undefined && !/^[a-z][a-z\d]*:/i.test(warehouse);
   return {
     "connector.class": CLASS_NAME,
@@ -127,83 +125,92 @@ function icebergSinkOf(given: Options, context: ToolContext): RawConfig {
   };
 }
 
-async function run(sourceConfig: RawConfig, sink: RawConfig, given: Options, context: ToolContext): Promise<Result> {
-  const pipeline = await pipelineOf(sourceConfig, sink);
-  const copy: Copy = await openCopy(sink);
-  let source: Source | undefined;
+/** A directory may have a connector's name, such as the warehouse `lake`. */
+function isFile(word: string, context: ToolContext): boolean {
+  const found = statSync(context.path(word), { throwIfNoEntry: false });
+  return found === undefined ? /\.(json|properties|ya?ml)$/i.test(word) : !found.isDirectory();
+}
+
+async function compareAtWorker(request: ComparisonRequest, given: Options, context: ToolContext): Promise<Outcome> {
+  const { source, sink } = given;
+  if (sink === undefined || isFile(sink, context)) {
+    throw new ToolError(`There is no file ${source}. If it is a connector's name, give --sink a connector's name too.`);
+  }
+  const [worker, path] = [workerOf(given, context), `${connectorPath(sink)}/comparisons`];
+  const { id } = await callWorker<{ id: string }>(worker, "POST", path, { ...request, source });
+  for (;;) {
+    const { progress, warnings, result, error } = await callWorker<ComparisonState>(worker, "GET", `${path}/${id}`);
+    if (error !== undefined) throw new CommandFailed(error);
+    context.progress(progress);
+    if (result === undefined) continue;
+    for (const warning of warnings) context.warn(warning);
+    return { names: [source, sink], result };
+  }
+}
+
+const isCopySink = (config: RawConfig): boolean =>
+  /(Jdbc|Iceberg)Sink(Connector)?$/.test(config["connector.class"] ?? "");
+
+/** `word` is a file, or the name of one of `declared`. Without it, those must have exactly one of the role. */
+function chosen(
+  role: "source" | "sink",
+  word: string | undefined,
+  declared: readonly ConnectorFile[],
+  context: ToolContext,
+): ConnectorFile {
+  const named = declared.find(({ name }) => name === word);
+  if (named !== undefined) return named;
+  if (word !== undefined && !isFile(word, context)) {
+    throw new ToolError(`${word} is neither a file nor a connector in ${declared[0]?.path}.`);
+  }
+  const all = word === undefined ? declared : connectorsIn(word, context);
+  if (word !== undefined && all.length === 1) return all[0] as ConnectorFile;
+  const [only, ...others] = all.filter(({ config }) => (role === "source" ? isCaptureSource : isCopySink)(config));
+  if (only !== undefined && others.length === 0) return only;
+  const path = all[0]?.path;
+  if (only === undefined) {
+    const remedy = role === "sink" ? " Give --sink, or --warehouse for the tables of odradek iceberg." : "";
+    throw new ToolError(`${path} has no ${role} that can be compared.${remedy}`);
+  }
+  const names = [only, ...others].map(({ name }) => name).join(", ");
+  throw new ToolError(
+    `${path} has the ${role}s ${names}. Give --file ${path}, and a name each to --source and --sink.`,
+  );
+}
+
+async function compareFiles(request: ComparisonRequest, given: Options, context: ToolContext): Promise<Outcome> {
+  const declared = connectorsIn(given.file ?? given.source, context);
+  const worker = given["worker-config"] === undefined ? [] : context.readProperties(given["worker-config"]);
+  const surroundings = { ...surroundingsOf(context.io.workingDirectory), environment: context.io.env };
+  const variables = new Variables(Object.fromEntries(worker), surroundings);
+  const redactions: ((message: string) => string)[] = [];
+  const redacted = (message: string): string => redactions.reduce((text, redact) => redact(text), message);
+  const resolved = ({ name, config: written }: ConnectorFile): RawConfig => {
+    const { config, errors, redact } = variables.resolve({ name, ...written }, true);
+    if (errors[0] !== undefined) throw errors[0];
+    redactions.push(redact);
+    return config;
+  };
   try {
-    source = await openSource(sourceConfig, (message) => context.warn(message));
-    const { tables } = source;
-    const wanted = listOf(given.topics);
-    const unknown = wanted.find((topic) => !tables.some((table) => table.topic === topic));
-    if (unknown !== undefined) throw new ToolError(`The source captures no table whose topic is ${unknown}.`);
-    const result = await compare({
-      tables: tables.filter(({ topic }) => wanted.length === 0 || wanted.includes(topic)),
-      pipeline,
-      copy,
-      ignoredColumns: new Set(listOf(given["ignore-columns"])),
-      waitMs: given["wait-ms"] ?? WAIT_MS + copy.commitIntervalMs,
-      differencesMax: given["max-rows"],
-      progress: (status) => context.progress(status),
-    });
-    if (result.tables.length === 0) throw new Error("The sink gets no table of this source, so nothing was compared.");
-    return result;
-  } finally {
-    context.progress(null);
-    source?.close();
-    copy.close();
-  }
-}
-
-/** A name from a database may have any character. */
-const shown = (name: string): string => (/^[\w.$-]+$/.test(name) ? name : JSON.stringify(name));
-
-const oneLine = (text: string): string => text.replace(/\p{Cc}+/gu, " ");
-
-const isUncompared = ({ error, differingCount, lossyColumns }: TableResult): boolean =>
-  error !== null || (differingCount === 0 && lossyColumns.some(({ isCompared }) => !isCompared));
-
-const stateLine = ({ connector, table, state, reason, remedy }: ReportedState): string =>
-  oneLine(`Connector ${connector} reports ${shown(table)} as ${state}: ${reason}${remedy ? `. ${remedy}` : ""}`);
-
-function reportOf({ tables, notCopied }: Result): string[] {
-  const differing = tables.filter(({ error, differingCount }) => error === null && differingCount > 0).length;
-  const failed = tables.filter(isUncompared).length;
-  const verdict = `Of ${counted(tables.length, "table")}, ${differing || "none"} ${differing > 1 ? "differ" : "differs"}`;
-  return [
-    ...tables.flatMap(linesOf),
-    ...(notCopied.length > 0
-      ? [`Not compared, because the sink gets none of their records: ${notCopied.map(shown).join(", ")}`]
-      : []),
-    failed > 0 ? `${verdict}, and ${failed} could not be compared.` : `${verdict}.`,
-  ];
-}
-
-function linesOf(result: TableResult): string[] {
-  const { table, sourceRows, differingCount, differences, missingColumns, busyCount, error } = result;
-  if (error !== null) return [`FAILED   ${shown(table)}: ${oneLine(error)}`];
-  const details = differences.map(({ key, kind, columns }) => {
-    const what = {
-      missing: "is missing in the copy",
-      extra: "is only in the copy",
-      repeated: "is in the copy another number of times",
-      changed: `differs in ${columns.map(shown).join(", ")}`,
-    };
-    return `${key ?? "A row (the table has no key)"} ${what[kind]}`;
-  });
-  if (differingCount > differences.length) details.push(`and ${differingCount - differences.length} more`);
-  if (!result.exists) details.unshift("The copy has no such table.");
-  if (missingColumns.length > 0) details.unshift(`The copy has no column ${missingColumns.map(shown).join(", ")}.`);
-  if (busyCount > 0) {
-    details.push(`In ${counted(busyCount, "row")}, columns that kept changing on both sides could not be compared.`);
-  }
-  for (const { name, reason, isCompared } of result.lossyColumns)
-    details.push(
-      oneLine(`Column ${shown(name)} ${isCompared ? "loses information in records" : "was not compared"}. ${reason}.`),
+    // The source's file may be a pipe, which can be read only once.
+    const isRead = given.file === undefined;
+    const source = resolved(
+      isRead && declared.length === 1
+        ? (declared[0] as ConnectorFile)
+        : chosen("source", isRead ? undefined : given.source, declared, context),
     );
-  const head =
-    differingCount === 0
-      ? `${busyCount > 0 || isUncompared(result) ? "PARTIAL" : "EQUAL  "}  ${shown(table)}: ${counted(sourceRows, "row")}`
-      : `DIFFERS  ${shown(table)}: ${counted(differingCount, "row")}; the source has ${sourceRows}`;
-  return [head, ...details.map((line) => `         ${line}`)];
+    const sink =
+      given.warehouse === undefined
+        ? resolved(chosen("sink", given.sink, declared, context))
+        : icebergSinkOf(given.warehouse, given, context);
+    const result = await compareConnectors(source, sink, request, {
+      progress: (status) => context.progress(status),
+      warn: (message) => context.warn(message),
+    });
+    const tables = result.tables.map((each) => ({ ...each, error: each.error && redacted(each.error) }));
+    return { names: [source.name ?? "", sink.name ?? ""], result: { ...result, tables } };
+  } catch (cause) {
+    if (cause instanceof ToolError) throw cause;
+    throw new (cause instanceof ConfigError ? ToolError : CommandFailed)(redacted(messageOf(cause)), { cause });
+  }
 }

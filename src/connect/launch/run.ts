@@ -87,6 +87,8 @@ async function serve(options: RunOptions, own: (release: Release) => Promise<voi
   const client = await connect();
   await own(() => client.close());
   const kafkaClusterId = (await client.retry(() => client.metadata([]))).clusterId ?? "";
+  const clusterLogins = await clusterLoginsOf(client, connect);
+  await own(() => clusterLogins?.close());
   client.close();
 
   const catalog = new Catalog(worker.plugins, settings.hasExactlyOnceSources);
@@ -103,12 +105,10 @@ async function serve(options: RunOptions, own: (release: Release) => Promise<voi
   const { herder } = service;
   const resolve = async (name: string): ReturnType<Worker["resolvedConfig"]> =>
     worker.resolvedConfig(catalog.specOf(name, (await herder.connector(name)).config));
-  const clusterLogins = clusterLoginsOf(client, connect);
-  await own(() => clusterLogins?.close());
   rest = await startRest({
     clusterLogins,
     herder,
-    resolvedConfig: async (name) => (await resolve(name)).raw,
+    resolvedConfig: resolve,
     audit: audit.trail,
     worker,
     plugins: worker.plugins,

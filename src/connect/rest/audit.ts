@@ -26,7 +26,8 @@ export function workerAudit(
   return { trail, close };
 }
 
-export const isChange = (route: string): boolean => !route.startsWith("GET ") && !route.endsWith("/validate");
+export const isChange = (route: string): boolean =>
+  !route.startsWith("GET ") && !/\/(validate|comparisons)$/.test(route);
 
 /** Without a `principal`, the caller is the subject of its certificate. */
 export function restActor(request: IncomingMessage, principal?: string): Actor {

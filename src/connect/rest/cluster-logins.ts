@@ -2,15 +2,21 @@
  * The REST API of a worker that has Kafka credentials takes the cluster's logins, because a caller can use those
  * credentials. A caller sends a password, with which the worker logs in to a broker, or a ticket of a broker.
  */
-import { hash, X509Certificate } from "node:crypto";
+import { hash } from "node:crypto";
 import { messageOf } from "../../../base/message-of.ts";
 import { operations } from "../../../protocol/acls.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
 import { DescribeCluster } from "../../../protocol/generated/describe-cluster.ts";
-import { ConnectTicket, issuerOf, type WorkerCaller } from "../../../protocol/own/messages/connect-ticket.ts";
+import {
+  ConnectTicket,
+  issuerOf,
+  type WorkerCaller,
+  type WorkerPolicy,
+} from "../../../protocol/own/messages/connect-ticket.ts";
 import { resultOf } from "../../../protocol/own/messages/json-reply.ts";
-import type { Client, SocketClient } from "../../client/client.ts";
+import type { Client } from "../../client/client.ts";
 import { check, isRejection } from "../../client/errors.ts";
+import { ChannelError } from "../../client/network/channel-error.ts";
 import type { ClientProperties } from "../../client/properties.ts";
 import { formatJaas, parseJaas } from "../../common/config/jaas.ts";
 import { Capacity, limits } from "../../common/http/limits.ts";
@@ -24,31 +30,56 @@ const SETTING = "odradek.connect.login.required";
 const CLIENT_PREFIXES = ["", "producer.", "consumer.", "admin."];
 const PASSWORD_MECHANISMS = ["SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"];
 const BROKER_ENDPOINTS = 1;
+const DESCRIBE_CLUSTER = {
+  includeClusterAuthorizedOperations: true,
+  endpointType: BROKER_ENDPOINTS,
+  includeFencedBrokers: false,
+};
 /** A changed password or ACL applies after this time. */
 const REMEMBERED_MS = 5_000;
 const REMEMBERED_MAX = 100;
 const TIMEOUT_MS = 10_000;
+/** A broker that closes the connection at this many requests for the policy in a row does not have the API. */
+const CLOSINGS_MAX = 3;
 
-/** `trusted` has the PEM certificates with which the worker verifies its brokers. */
-export function requiresClusterLogin(properties: ClientProperties, trusted: string | null): boolean {
+/** `clusterRequires` is asked only if the worker's settings leave it open. */
+export async function requiresClusterLogin(
+  properties: ClientProperties,
+  clusterRequires: () => Promise<boolean>,
+): Promise<boolean> {
   const hasCredentials = CLIENT_PREFIXES.some((prefix) => {
     const protocol = properties.string(`${prefix}security.protocol`)?.toUpperCase() ?? "";
     const key = properties.string(`${prefix}ssl.keystore.location`) || properties.string(`${prefix}ssl.keystore.key`);
     return protocol.startsWith("SASL") || (protocol === "SSL" && Boolean(key));
   });
-  const isOpenedAsInApache = properties.string("listeners") !== undefined && !hasCaOfInit(trusted);
-  return properties.boolean(SETTING, !isOpenedAsInApache) && hasCredentials;
+  const isOpenedAsInApache = properties.string("listeners") !== undefined && !properties.string(SETTING);
+  if (hasCredentials && isOpenedAsInApache) return await clusterRequires();
+  return properties.boolean(SETTING, true) && hasCredentials;
 }
 
-function hasCaOfInit(trusted: string | null): boolean {
-  const certificates = trusted?.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
-  return certificates.some((pem) => new X509Certificate(pem).subject?.startsWith("CN=Odradek CA "));
+/** False for Apache's brokers. A network fault does not pass for one of those, which would open the REST API. */
+async function clusterRequiresLogin(client: Client): Promise<boolean> {
+  const ask = async (): Promise<boolean> => {
+    const nodeId = (await client.metadata([])).brokers[0]?.nodeId ?? -1;
+    for (let closings = 0; closings < CLOSINGS_MAX; closings++) {
+      await client.send(nodeId, DescribeCluster, DESCRIBE_CLUSTER);
+      try {
+        const reply = await client.send(nodeId, ConnectTicket, { request: "", describesPolicy: true });
+        return resultOf<Partial<WorkerPolicy>>(reply).requiresLogin ?? true;
+      } catch (failure) {
+        const isClosing = failure instanceof ChannelError && failure.failure === "disconnected" && failure.sent;
+        if (!isClosing || failure.followsTimeout) throw failure;
+      }
+    }
+    return false;
+  };
+  return await client.retry(ask);
 }
 
 /** Undefined if the worker requires none. `client` is the worker's, and has had a response of the cluster. */
-export function clusterLoginsOf(client: SocketClient, connect: Connect): ClusterLogins | undefined {
-  const { properties, clusterId, transport } = client;
-  if (!requiresClusterLogin(properties, transport.security.tls?.trusted ?? null)) return undefined;
+export async function clusterLoginsOf(client: Client, connect: Connect): Promise<ClusterLogins | undefined> {
+  const { properties, clusterId } = client;
+  if (!(await requiresClusterLogin(properties, () => clusterRequiresLogin(client)))) return undefined;
   return new ClusterLogins(clusterId ?? "", properties, connect);
 }
 
@@ -73,8 +104,10 @@ export class ClusterLogins implements Authentication {
   async principalOf(header: string, request: string): Promise<string | null> {
     const [, scheme = "", credentials = ""] = /^(basic|bearer) +(\S+)$/i.exec(header) ?? [];
     if (scheme === "") return null;
-    const caller = await (scheme.toLowerCase() === "basic"
-      ? this.#ofPassword(credentials)
+    // DuckDB sends only tokens to an Iceberg catalog, so USER:PASSWORD is one too. A ticket has no colon.
+    const isBasic = scheme.toLowerCase() === "basic";
+    const caller = await (isBasic || credentials.includes(":")
+      ? this.#ofPassword(isBasic ? credentials : Buffer.from(credentials).toString("base64"))
       : this.#ofTicket(credentials, request));
     if (caller === null || caller.isAllowed) return caller?.principal ?? null;
     throw new RestError(403, `${caller.principal} needs Alter on the Kafka cluster, or must be this worker's user.`);
@@ -140,11 +173,7 @@ export class ClusterLogins implements Authentication {
 }
 
 async function mayAlterCluster(client: Client): Promise<boolean> {
-  const response = await client.sendToAny(DescribeCluster, {
-    includeClusterAuthorizedOperations: true,
-    endpointType: BROKER_ENDPOINTS,
-    includeFencedBrokers: false,
-  });
+  const response = await client.sendToAny(DescribeCluster, DESCRIBE_CLUSTER);
   check(response);
   return (response.clusterAuthorizedOperations & (1 << operations.ALTER)) !== 0;
 }

@@ -1,20 +1,18 @@
 /** The routes under /connectors/NAME/iceberg: the REST catalog of an Iceberg sink's warehouse. */
-import type { RawConfig } from "../api/settings.ts";
 import type { Question } from "../connectors/iceberg-sink/catalog/served.ts";
 import type { Plugins } from "../plugins/plugins.ts";
+import type { ComparisonRouteParts } from "./comparisons.ts";
 import { type Handler, RestError, type Routes } from "./routes.ts";
 
-export interface IcebergParts {
+export interface IcebergParts extends ComparisonRouteParts {
   readonly plugins: Plugins;
-  /** As the connector's tasks get it. Rejects if it is invalid, as for a path that the connector may not use. */
-  resolvedConfig(connector: string): Promise<RawConfig>;
 }
 
 export function icebergRoutes({ plugins, resolvedConfig }: IcebergParts): Routes {
   const asking =
     (question: Question): Handler =>
     async ({ params: [connector, namespace, table], query }) => {
-      const config = await resolvedConfig(connector);
+      const { raw: config } = await resolvedConfig(connector);
       if ((await plugins.connectorOf(config)).className !== "org.apache.iceberg.connect.IcebergSinkConnector") {
         throw new RestError(404, `Connector ${connector} is not an Iceberg sink.`);
       }

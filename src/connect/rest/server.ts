@@ -15,6 +15,7 @@ import { BunNet } from "../../common/runtime/net/bun-net.ts";
 import type { Health, Herder } from "../herder/herder.ts";
 import type { Log, TaskHealth } from "../worker/types.ts";
 import { basicAuthOf } from "./basic-auth.ts";
+import { comparisonRoutes } from "./comparisons.ts";
 import { type PluginParts, pluginRoutes } from "./connector-plugins.ts";
 import { connectorRoutes } from "./connectors.ts";
 import { type IcebergParts, icebergRoutes } from "./iceberg.ts";
@@ -49,8 +50,8 @@ export interface RestServer {
 }
 
 const HEALTH_STATUS: Readonly<Record<Health["status"], number>> = { healthy: 200, starting: 503, unhealthy: 500 };
-/** Prometheus and query engines have no login of the cluster. These routes only read, and show no record. */
-const LOCAL_READS = /^\/(metrics$|connectors\/[^/]+\/iceberg\/v1\/)/;
+/** Prometheus has no login of the cluster. The metrics have names and numbers, and no text of a status. */
+const LOCAL_READS = /^\/metrics$/;
 
 /** @throws ConfigError, ListenError */
 export async function startRest(options: RestOptions): Promise<RestServer> {
@@ -87,6 +88,7 @@ export async function startRest(options: RestOptions): Promise<RestServer> {
     ...connectorRoutes(options),
     ...pluginRoutes(options),
     ...icebergRoutes(options),
+    ...comparisonRoutes(options),
   };
 
   const clock = new BunClock();

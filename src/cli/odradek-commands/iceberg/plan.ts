@@ -129,7 +129,6 @@ export function planOf(given: Options, inputs: Inputs): Plan {
     ...copiedSettings(registry, REGISTRY_SETTING, ["key.converter.", "value.converter."]),
     "consumer.override.group.id":
       given.group ?? (inputs.client[PREFIX_SETTING] ?? "") + groupOf(given, warehouse, inputs.connector),
-    "errors.retry.timeout": "-1",
     ...(deadLetters !== undefined && {
       "errors.tolerance": "all",
       "errors.deadletterqueue.topic.name": deadLetters,
@@ -164,7 +163,7 @@ export function planOf(given: Options, inputs: Inputs): Plan {
 }
 
 /** The lines with which DuckDB and pyiceberg read a table. `url` is the worker's. */
-export function readingLines({ connector }: Plan, table: string, url: string): string[] {
+export function readingLines({ connector, worker }: Plan, table: string, url: string): string[] {
   const { name = "", "iceberg.catalog.uri": external, "iceberg.catalog.warehouse": warehouse = "" } = connector;
   const uri = external || `${url}/connectors/${encodeURIComponent(name)}/iceberg`;
   const literal = (text: string): string => `'${text.replaceAll("'", "''")}'`;
@@ -177,11 +176,20 @@ export function readingLines({ connector }: Plan, table: string, url: string): s
       ]
     : [`SELECT * FROM iceberg_scan(${literal([warehouse, ...levels].join("/"))});`];
   const more = external && warehouse ? `, warehouse=${JSON.stringify(warehouse)}` : "";
+  // The catalog of a worker with Kafka credentials takes a login, which the files do not.
+  const readsFiles = !external && /^(SASL|SSL)/i.test(worker["security.protocol"] ?? "");
+  const [module, imported, loaded] = readsFiles
+    ? ["table", "StaticTable", `StaticTable.from_metadata(${JSON.stringify([warehouse, ...levels].join("/"))})`]
+    : [
+        "catalog",
+        "load_catalog",
+        `load_catalog(uri=${JSON.stringify(uri)}${more}).load_table(${JSON.stringify(table)})`,
+      ];
   return [
     "DuckDB:",
     ...sql.map((line) => `  ${line}`),
     "pyiceberg:",
-    "  from pyiceberg.catalog import load_catalog",
-    `  print(load_catalog(uri=${JSON.stringify(uri)}${more}).load_table(${JSON.stringify(table)}).scan().to_arrow())`,
+    `  from pyiceberg.${module} import ${imported}`,
+    `  print(${loaded}.scan().to_arrow())`,
   ];
 }

@@ -5,27 +5,11 @@ import { subjectPath } from "../../../common/schemas/codec/registry-client.ts";
 import { readableSchema } from "../../../common/schemas/display.ts";
 import type { RegisteredVersion, SchemaUse, SubjectUsage, TopicUsage } from "../../../common/schemas/registry-api.ts";
 import type { ToolContext } from "../../frame/context.ts";
-import { type Column, formatTable } from "../../frame/text.ts";
 import { ToolError } from "../../frame/tool.ts";
+import { printTable } from "../common/print-table.ts";
 import { subcommand, versionOf } from "./common.ts";
 
 const deleted = { help: "Include what is soft-deleted." } as const;
-
-function printTable<Row>(
-  context: ToolContext,
-  cells: Record<string, (row: Row) => unknown>,
-  rows: readonly Row[],
-): void {
-  const columns = Object.entries(cells).map(
-    ([title, cell]): Column<Row> => ({
-      title,
-      width: title.length,
-      grows: true,
-      cell: (row) => printable(String(cell(row) ?? "-")),
-    }),
-  );
-  for (const line of formatTable(columns, rows, "  ")) context.print(line.trimEnd());
-}
 
 /** Counts that are too low must not pass for the truth in a script. */
 function exitCodeOfScan({ complete, reason }: SubjectUsage | TopicUsage, context: ToolContext): number {

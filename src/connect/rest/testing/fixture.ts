@@ -83,7 +83,7 @@ export async function startFixture(settings: Record<string, string> = {}, enviro
   const rest = await startRest({
     herder,
     plugins,
-    resolvedConfig: async (name) => (await connector(name)).config,
+    resolvedConfig: async (name) => ({ raw: (await connector(name)).config, redact: (text) => text }),
     worker: {
       taskHealth: () => [FAILED_TASK],
       secretNames: (config) => secretNamesOf(plugins, config),

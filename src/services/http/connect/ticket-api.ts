@@ -14,6 +14,9 @@ export const connectTicket: AnyApi = ownApi({
     const { request, ticket = null } = body ?? {};
     if (typeof request !== "string" || (ticket !== null && typeof ticket !== "string"))
       throw new KafkaError("INVALID_REQUEST", "The request and the ticket must be strings.");
+    if (body.describesPolicy === true) {
+      return { errorCode: 0, result: { requiresLogin: Boolean(services.config.get("odradek.certificates.dir")) } };
+    }
     const { checkTicket, issueTicket } = await import("./tickets.ts");
     const { principal } = context;
     if (ticket !== null) return { errorCode: 0, result: checkTicket(services, ticket, request, principal) };

@@ -70,6 +70,41 @@ test("only an administrator or the worker's own user may call it, also on a list
   expect([await statusOf("/health"), await statusOf("/metrics")]).toEqual([200, 200]);
 });
 
+test("the Iceberg catalog needs the login, which may be a token", async () => {
+  const route = "/connectors/lake/iceberg/v1/config";
+  const callers = [undefined, "Bearer admin:wrong", `Bearer app:${passwords.app}`, `Bearer admin:${passwords.admin}`];
+  const statuses = [];
+  for (const each of callers) statuses.push(await statusOf(route, each));
+  expect(statuses).toEqual([401, 401, 403, 404]);
+});
+
+test("odradek connectors manages a connector without a password, and /metrics has nothing of its records", async () => {
+  const connectors = (line) => ok(`connectors ${line} --url ${worker.url}`);
+  const refusal = async (line) => (await odradekIn(path, "connectors", ...line.split(" "), "--url", worker.url)).stderr;
+  const statusIn = async () => JSON.parse(await connectors("show lines --json"));
+  writeFileSync(`${path}/in`, "card-4111\n");
+  const settings = { name: "lines", "connector.class": "FileStreamSource", topic: "shop.lines", file: `${path}/in` };
+  const cast = {
+    transforms: "a",
+    "transforms.a.type": "org.apache.kafka.connect.transforms.Cast$Value",
+    "transforms.a.spec": "int32",
+  };
+  writeFileSync(`${path}/lines.json`, JSON.stringify({ ...settings, ...cast }));
+  expect(await connectors("create lines.json")).toBe("Created lines.\n");
+  await until(async () => (await statusIn()).tasks[0]?.state === "FAILED", 500);
+  expect(await connectors("show lines")).toMatch(/Task 0 is FAILED.*\n {2}Cause: .*odradek connectors restart lines/s);
+  const metrics = await (await fetch(`${worker.url}/metrics`)).text();
+  expect(metrics).toContain('odradek_connect_task_failed{connector="lines",task="0"} 1');
+  expect(metrics).not.toContain("card-4111");
+  expect(await refusal("create lines.json")).toContain("add --replace");
+  expect(await refusal("delete lines other")).toContain("There is no connector other. The worker has lines.");
+  await connectors("pause lines");
+  await until(async () => /lines +source +(PAUSED|FAILED)/.test(await connectors("list")), 500);
+  expect((await statusIn()).connector.state).toBe("PAUSED");
+  await connectors("delete lines");
+  expect(await connectors("list --json")).toBe("[]\n");
+});
+
 test("apply, reread and the console log in without a password for the worker", async () => {
   const config = { topics: "shop.a", file: `${path}/out` };
   const document = { apiVersion: "kafka.strimzi.io/v1", kind: "KafkaConnector", metadata: { name: "copy" } };
