@@ -10,6 +10,7 @@ import { apisDocument } from "./docs/apis.ts";
 import { cliDocument } from "./docs/cli.ts";
 import { compatibilityDocument } from "./docs/compatibility.ts";
 import { configDocument } from "./docs/config.ts";
+import { connectorsDocument } from "./docs/connectors.ts";
 import { errorsDocument } from "./docs/errors.ts";
 import { extensionsDocument } from "./docs/extensions.ts";
 import { findingsDocument } from "./docs/findings.ts";
@@ -37,6 +38,7 @@ export const documents: ReadonlyMap<string, Generator> = new Map<string, Generat
   ["docs/generated/apis.md", apisDocument],
   ["docs/generated/cli.md", cliDocument],
   ["docs/generated/config.md", configDocument],
+  ["docs/generated/connectors.md", connectorsDocument],
   ["docs/generated/errors.md", errorsDocument],
   ["docs/generated/extensions.md", extensionsDocument],
   ["docs/generated/findings.md", findingsDocument],

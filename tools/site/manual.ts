@@ -138,6 +138,7 @@ const navigation: Manual["navigation"] = {
     "docs/generated/extensions.md": "Extensions of Kafka's formats",
     "docs/generated/errors.md": "Errors",
     "docs/generated/findings.md": "Findings",
+    "docs/generated/connectors.md": "Connector settings",
     "docs/generated/metrics.md": "Metrics",
   },
   "Work on Odradek": {

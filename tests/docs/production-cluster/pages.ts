@@ -45,7 +45,7 @@ export const PARTLY_REPLAYED = {
   recovery: "A full or slow disk and a wrong clock: the machines share their disk and clock",
   "single-sign-on": "A login, because the machines have no identity provider and no directory",
   status: "A bug report",
-  backup: "Backups to S3, and a rehearsal on another node",
+  backup: "Backups to S3, a rehearsal on another node, and resuming a pipeline, which pipeline-restore.test.ts replays",
   notifications: "The ping",
   configuration: "All but the dead-letter queues, because the rest is a reference",
 };
