@@ -6,9 +6,9 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { bundle } from "./bundle.ts";
 import { ADDONS, prepareForBundlers } from "./bundler-friendly.ts";
+import { fixDeclarationImports } from "./declaration-imports.ts";
 import { linkClient } from "./link-client.ts";
 import { staleBundledPackages } from "./locked-packages.ts";
-import { makeDeclarationsPortable } from "./portable-declarations.ts";
 import { pruneBundledPackages } from "./prune-bundled.ts";
 
 const root = join(import.meta.dir, "..");
@@ -20,7 +20,7 @@ async function buildLibraries(): Promise<void> {
   // `npm run typecheck` and tests/system/package/ check the types; an error there must not break `npm install`.
   const { success, stdout, stderr } = Bun.spawnSync([tsc, "-p", "tsconfig.lib.json", "--noCheck"], { cwd: root });
   if (!success) throw new Error(`tsc failed: ${stdout}${stderr}`);
-  makeDeclarationsPortable(lib);
+  fixDeclarationImports(lib);
   await linkClient(lib);
   prepareForBundlers(lib, new Bun.Glob("**/*.js").scanSync(lib), ADDONS);
   writeFileSync(join(lib, "package.json"), '{ "type": "commonjs" }\n');

@@ -6,8 +6,8 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } fr
 import { dirname, join, normalize, posix } from "node:path";
 import manifest from "../package.json";
 import { ADDONS, packageOf, prepareForBundlers } from "./bundler-friendly.ts";
+import { fixDeclarationImports } from "./declaration-imports.ts";
 import { linkClient } from "./link-client.ts";
-import { makeDeclarationsPortable } from "./portable-declarations.ts";
 
 interface Library {
   readonly name: string;
@@ -154,7 +154,7 @@ export async function packLibraries(output: string = join(root, "dist", "package
   mkdirSync(compiled, { recursive: true });
   try {
     run([tsc, "-p", "tsconfig.lib.json", "--noCheck", "--stripInternal", "--outDir", compiled], root);
-    makeDeclarationsPortable(compiled);
+    fixDeclarationImports(compiled);
     await linkClient(compiled);
     const tarballs: string[] = [];
     for (const library of libraries) tarballs.push(await pack(library, compiled, output));

@@ -1,5 +1,4 @@
 import { expect, test } from "bun:test";
-import { fromBase64, toBase64 } from "../../base/base64.ts";
 import { asText, hexDump, indentJson } from "./content.ts";
 
 const indented = (json: string) =>
@@ -22,9 +21,7 @@ test("deep nesting does not make the output quadratic", () => {
   expect(indented("[".repeat(10_000) + "]".repeat(10_000)).length).toBeLessThan(1_000_000);
 });
 
-test("binary data is not text, and survives base64", () => {
-  const data = Uint8Array.from({ length: 20_000 }, (_, index) => index);
-  expect(fromBase64(toBase64(data))).toEqual(data);
+test("binary data is not text", () => {
   expect([Uint8Array.of(0xff), Uint8Array.of(0, 0, 0, 1), Buffer.from("é\n")].map((each) => asText(each))).toEqual([
     null,
     null,

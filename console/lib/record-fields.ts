@@ -1,6 +1,5 @@
 /** Fields of a record's JSON as columns, and records as CSV. */
 
-import { fromBase64 } from "../../base/base64.ts";
 import type { StoredRecord } from "../../src/services/http/api-types.ts";
 import { asText } from "./content.ts";
 
@@ -16,7 +15,10 @@ const DEPTH_MAX = 4;
 function textOf(record: StoredRecord, part: Part): string | null {
   const data = record[part];
   if (typeof data !== "string") return null;
-  return record[`${part}Decoded`]?.text ?? (record[`${part}Encoding`] === "base64" ? asText(fromBase64(data)) : data);
+  return (
+    record[`${part}Decoded`]?.text ??
+    (record[`${part}Encoding`] === "base64" ? asText(Uint8Array.fromBase64(data)) : data)
+  );
 }
 
 const parsed = new WeakMap<StoredRecord, Record<Part, unknown>>();

@@ -1,7 +1,6 @@
 /** The audit log, newest first. It is a search of its topic, so it needs Read on that. */
 
 import type { JSX } from "preact";
-import { fromBase64 } from "../../base/base64.ts";
 import { AUDIT_TOPIC, type AuditEvent, OK } from "../../src/common/audit/event.ts";
 import { verbOf } from "../../src/common/audit/verbs.ts";
 import type { StoredRecord } from "../../src/services/http/api-types.ts";
@@ -38,7 +37,7 @@ type Row = AuditEvent & { readonly offset: number };
 function rowsOf(records: readonly StoredRecord[]): Row[] {
   return records.flatMap(({ value, offset }) => {
     try {
-      const event: AuditEvent = JSON.parse(new TextDecoder().decode(fromBase64(value as string)));
+      const event: AuditEvent = JSON.parse(new TextDecoder().decode(Uint8Array.fromBase64(value as string)));
       return typeof event.action === "string" && typeof event.resourceType === "string" ? [{ ...event, offset }] : [];
     } catch {
       return [];

@@ -2,7 +2,6 @@
 
 import type { JSX } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
-import { fromBase64, toBase64 } from "../../../base/base64.ts";
 import type { Sample, Samples } from "../../../src/services/http/admin-types.ts";
 import type { ProduceBody, SchemaChoice, StoredRecord, TopicSummary } from "../../../src/services/http/api-types.ts";
 import { ApiError, topicPath } from "../../lib/api.ts";
@@ -40,7 +39,7 @@ const partFormats = [...formats.slice(0, 2), ["schema", "With a schema"], ...for
 /** Form controls change carriage returns, so text that has one is edited as base64. */
 function draftOf(base64: unknown): Draft {
   if (typeof base64 !== "string") return { format: "null", text: "" };
-  const text = asText(fromBase64(base64));
+  const text = asText(Uint8Array.fromBase64(base64));
   if (text === null || text.includes("\r")) return { format: "base64", text: base64 };
   return { format: /^\s*[{[]/.test(text) && isJson(text) ? "json" : "text", text };
 }
@@ -50,7 +49,7 @@ function partDraftOf(record: StoredRecord, part: Part): Draft {
   const { format, text = "", schemaId } = record[`${part}Decoded`] ?? {};
   const hasPrefix = !record.headers.some(({ key }) => key === `__${part}_schema_id`);
   if (schemaId === undefined || !hasPrefix) return draftOf(record[part]);
-  const isFirstMessage = format !== "protobuf" || fromBase64(record[part] as string)[5] === 0;
+  const isFirstMessage = format !== "protobuf" || Uint8Array.fromBase64(record[part] as string)[5] === 0;
   return isFirstMessage ? { format: "schema", text, schemaId } : draftOf(record[part]);
 }
 
@@ -77,7 +76,7 @@ function encode(values: FormValues, name: string, label: string): string | null 
   }
   if ((format === "json" || format === "schema") && !isJson(text)) throw new Error(`The ${label} is not valid JSON.`);
   try {
-    return toBase64(format === "base64" ? fromBase64(text) : new TextEncoder().encode(text));
+    return (format === "base64" ? Uint8Array.fromBase64(text) : new TextEncoder().encode(text)).toBase64();
   } catch {
     throw new Error(`The ${label} is not valid base64.`);
   }

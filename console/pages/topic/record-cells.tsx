@@ -1,6 +1,5 @@
 /** The parts that the list and the drawer show of a record. */
 import type { JSX } from "preact";
-import { fromBase64 } from "../../../base/base64.ts";
 import type { StoredRecord } from "../../../src/services/http/api-types.ts";
 import { isMaskHeader, MASKED_HEADER, WITHHELD_HEADER } from "../../../src/services/masking/marks.ts";
 import type { Decoded } from "../../../src/services/search/types.ts";
@@ -22,7 +21,7 @@ export function preview(
 ): JSX.Element | string {
   if (typeof base64 !== "string") return <span class="muted">{whenNull}</span>;
   if (decoded?.format === "text") return withEscapes(decoded.text);
-  const data = fromBase64(base64);
+  const data = Uint8Array.fromBase64(base64);
   const text = decoded === undefined ? asText(data, data.length !== size) : null;
   return (
     text ?? (
@@ -66,7 +65,7 @@ export function TransactionMark({
 export function MaskMark({ record, isExplained }: { record: StoredRecord; isExplained?: boolean }): JSX.Element | null {
   const mark = record.headers.findLast(isMaskHeader);
   if (mark === undefined) return null;
-  const text = new TextDecoder().decode(fromBase64(mark.value ?? ""));
+  const text = new TextDecoder().decode(Uint8Array.fromBase64(mark.value ?? ""));
   const [label, explanation] = mark.key === MASKED_HEADER ? ["masked", `Masked fields: ${text}`] : ["withheld", text];
   const badge = <Badge tone="warn">{label}</Badge>;
   return isExplained ? (

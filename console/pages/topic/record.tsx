@@ -2,7 +2,6 @@
 
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { fromBase64 } from "../../../base/base64.ts";
 import type { StoredRecord, TopicSummary } from "../../../src/services/http/api-types.ts";
 import { isMaskHeader } from "../../../src/services/masking/marks.ts";
 import type { Decoded } from "../../../src/services/search/types.ts";
@@ -101,7 +100,7 @@ function Details({ topic, record }: { topic: TopicSummary; record: StoredRecord 
 
 function headerValue(base64: string | null): ComponentChildren {
   if (base64 === null) return <span class="muted">null</span>;
-  const data = fromBase64(base64);
+  const data = Uint8Array.fromBase64(base64);
   return (
     asText(data) ?? (
       <>
@@ -119,7 +118,7 @@ interface ContentProps {
 
 function Content({ title, base64, decoded }: ContentProps): JSX.Element {
   const { data, text, views } = useMemo(() => {
-    const data = fromBase64(base64 ?? "");
+    const data = Uint8Array.fromBase64(base64 ?? "");
     const text = decoded?.text ?? asText(data);
     return { data, text, views: text === null ? ["Hex"] : isJson(text) ? ["JSON", "Text", "Hex"] : ["Text", "Hex"] };
   }, [base64]);

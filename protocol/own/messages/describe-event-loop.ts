@@ -88,9 +88,9 @@ export interface DescribeEventLoopResponse {
   readonly errorCode: number;
   /** Missing after an error, and where nodes share a process. */
   readonly report?: EventLoopReport | undefined;
-  /** Null with auditing off. Missing before release 0.5. */
+  /** Null with auditing off. */
   readonly audit?: AuditStatus | null;
-  /** Missing after an error, and from an earlier release. */
+  /** Missing after an error, like the fields below. */
   readonly faults?: {
     readonly directories: readonly { readonly path: string; readonly fault: "slow" | "stalled" | "full" }[];
     readonly unreachable: readonly number[];
@@ -98,7 +98,7 @@ export interface DescribeEventLoopResponse {
     readonly routing?: RoutingFaults | undefined;
     readonly setAside?: readonly SetAsideFault[];
     readonly hasNoVote?: boolean;
-    /** Since 1.0: it has no vote because the quorum grows by itself, and needs none now. */
+    /** It has no vote because the quorum grows by itself, and needs none now. */
     readonly isSpare?: boolean;
     readonly rejectedAddresses?: readonly {
       readonly id: number;
@@ -106,17 +106,17 @@ export interface DescribeEventLoopResponse {
       readonly stored: string;
     }[];
   };
-  /** The broker's wall clock. Missing up to release 0.5, like the fields below. */
+  /** The broker's wall clock. */
   readonly nowMs?: number;
   /** On which the request arrived. */
   readonly listener?: string;
   /** The topics that a restore has not finished, as far as the caller may describe them. */
   readonly restoring?: readonly string[];
-  /** The broker serves CheckDirectory. Missing up to release 0.6. */
+  /** The broker serves CheckDirectory. */
   readonly hasDirectory?: boolean;
   /** The warnings about features that the configuration asks for and the broker runs without. */
   readonly turnedOff?: readonly string[];
-  /** As far as the caller may describe the topics. Missing up to release 0.7, like the fields below. */
+  /** As far as the caller may describe the topics. */
   readonly leaderless?: readonly LeaderlessReplica[];
   /** Those that are under way, and those of the last day. */
   readonly repairs?: readonly ReplicaRepair[];
@@ -127,7 +127,6 @@ export interface DescribeEventLoopResponse {
   /** Empty unless the caller may describe the broker's settings. */
   readonly overridden?: readonly OverriddenSetting[];
   readonly producerIds?: ProducerIdCount;
-  /** Missing up to release 0.8. */
   readonly damaged?: readonly DamagedReplica[];
 }
 

@@ -59,8 +59,7 @@ export async function describeReaders(services: SpaceHost, request: ReadersReque
     const isComplete = clock.ticksMs() >= replica.consumersKnownFromMs;
     return { name: replica.name, isLeader: replica.isLeader, positions: isComplete ? positions : null };
   });
-  // 1.0.0-rc.1 needs the list `clients`. While it is empty, a group without offsets holds all records there too.
-  return { groups: groups.map((each) => ({ ...each, clients: [] })), replicas: await inSlices(clock, WORK, steps) };
+  return { groups, replicas: await inSlices(clock, WORK, steps) };
 }
 
 export function topicNamesOf({ image }: SpaceHost, topicIds: readonly string[]): string[] {

@@ -93,7 +93,7 @@ test("a program compiles under strict tsc, and runs under Node and Bun, and with
     "--module",
     "nodenext",
     "--target",
-    "es2022",
+    "esnext",
     "--types",
     "node",
   ];
@@ -131,32 +131,11 @@ describe("installed as kafkajs", () => {
     for (const path of [original, alias]) {
       copyFileSync(join(import.meta.dir, "support/for-kafkajs.cts"), join(path, "program.cts"));
       writeFileSync(join(path, "names.cts"), `export type { ${[...new Set(names)]} } from "kafkajs";\n`);
-      const flags = ["--strict", "--noEmit", "--module", "nodenext", "--target", "es2022", "--types", "node"];
+      const flags = ["--strict", "--noEmit", "--module", "nodenext", "--target", "esnext", "--types", "node"];
       const types = ["--typeRoots", join(root, "node_modules/@types")];
       run(path, join(root, "node_modules/.bin/tsc"), ...flags, ...types, "program.cts", "names.cts");
     }
   }, 300_000);
-
-  // The test above uses the newest TypeScript. Each of these has the Node types of its time.
-  test.each([
-    ["4.9.5", "16.18.0"],
-    ["4.9.5", "18.11.18"],
-    ["5.3.3", "20.11.5"],
-  ])(
-    "it also compiles with TypeScript %s and @types/node %s, without skipLibCheck",
-    (typescript, nodeTypes) => {
-      const tools = [`typescript@${typescript}`, `@types/node@${nodeTypes}`];
-      const path = newProject(`typescript-${typescript}-${nodeTypes}`, `kafkajs@file:${tarballs[0]}`, ...tools);
-      copyFileSync(join(import.meta.dir, "support/for-kafkajs.cts"), join(path, "program.cts"));
-      writeFileSync(join(path, "module.mts"), 'import { Kafka } from "kafkajs";\nnew Kafka({ brokers: [] });\n');
-      const tsc = ["node", "node_modules/typescript/bin/tsc", "--strict", "--noEmit"];
-      // These Node types conflict with the DOM's AbortSignal in any project.
-      if (nodeTypes === "16.18.0") tsc.push("--lib", "es2020");
-      run(path, ...tsc, "--module", "commonjs", "--target", "es2017", "program.cts");
-      run(path, ...tsc, "--module", "node16", "--target", "es2022", "module.mts");
-    },
-    300_000,
-  );
 });
 
 test("the Streams package runs a topology with a store, without Bun or the AWS SDK", async () => {

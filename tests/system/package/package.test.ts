@@ -257,20 +257,6 @@ test("the declarations check a user's ES and CommonJS modules", () => {
 
 describe("the examples", () => examplesPass(() => consumer));
 
-test("the declarations of the client and the test broker compile with TypeScript 4.9", () => {
-  const project = join(consumer, "old-typescript");
-  mkdirSync(project);
-  writeFileSync(join(project, "package.json"), "{}");
-  run(project, ...NPM_INSTALL, "typescript@4.9.5", "@types/node@18.11.18");
-  const program = `import { Kafka } from "odradek/client";
-    import { type BrokerOptions, startBroker } from "odradek/testing";
-    export const connect = async (options: BrokerOptions) =>
-      new Kafka({ brokers: (await startBroker(options)).brokers });`;
-  writeFileSync(join(project, "use.ts"), program);
-  const flags = ["--strict", "--noEmit", "--module", "commonjs", "--target", "es2017", "--types", "node"];
-  run(project, "node", "node_modules/typescript/bin/tsc", ...flags, "use.ts");
-}, 300_000);
-
 test("the examples of testing-your-code.md run", async () => {
   const project = join(consumer, "manual");
   mkdirSync(project);

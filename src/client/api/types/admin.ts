@@ -240,9 +240,9 @@ export interface ListPartitionReassignmentsResponse {
   topics: {
     name: string;
     /** kafkajs returns `name` and `partition`, but its types have `topic` and `partitionIndex`. Both are set here. */
-    topic?: Unchecked;
+    topic: string;
     partitions: (ReplicaAssignment & {
-      partitionIndex?: Unchecked;
+      partitionIndex: number;
       addingReplicas: number[];
       removingReplicas: number[];
     })[];

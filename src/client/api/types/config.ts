@@ -342,7 +342,7 @@ export type ConsumerGroupState = "Unknown" | "PreparingRebalance" | "CompletingR
 /** The state and the members of a group. */
 export interface GroupDescription {
   /** The number 0, because a failure rejects the call. */
-  errorCode?: Unchecked;
+  errorCode?: number;
   /** The group's id. */
   groupId: string;
   /** The group's current members. */

@@ -13,7 +13,6 @@ import type {
   RetryOptions,
   TopicPartitions,
 } from "./config.ts";
-import type { Unchecked } from "./unchecked.ts";
 
 /** The options of `kafka.shareConsumer()`, which `kafka.consumer()` takes too. All times are in ms. */
 export interface ShareConsumerConfig {
@@ -190,11 +189,11 @@ export interface KafkaMessage {
   /** The record's attribute bits, which Kafka does not use. */
   attributes: number;
   /** The version of the record format, which is the number 2. A message written by hand may lack it. */
-  magicByte?: Unchecked;
+  magicByte?: number;
   /** Whether the record is a transaction marker. A message written by hand may lack it. */
-  isControlRecord?: Unchecked;
+  isControlRecord?: boolean;
   /** Never set. kafkajs has it for the message formats before Kafka 0.11. */
-  size?: Unchecked;
+  size?: number;
 }
 
 /** Consecutive messages of one partition. */
@@ -206,7 +205,7 @@ export interface Batch {
   /** The end of the partition when the batch was fetched. */
   highWatermark: string;
   /** The offset from which the batch was fetched, as a string. A batch written by hand may lack it. */
-  fetchedOffset?: Unchecked;
+  fetchedOffset?: string;
   /** The messages, in the order of their offsets. */
   messages: KafkaMessage[];
   /** Whether the batch has no messages. */

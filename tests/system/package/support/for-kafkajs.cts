@@ -20,7 +20,7 @@ function methodOf(each: k.logLevel): string {
 }
 
 const fields = { key: null, value: Buffer.from("v"), timestamp: "0", attributes: 0, offset: "0" };
-// A message with `size` instead of `headers` does not compile: programs for release 0.4 rely on the headers.
+// A message with `size` instead of `headers` does not compile: programs read the headers without a check.
 const messages: k.KafkaMessage[] = [
   { ...fields, headers: {} },
   { ...fields, headers: { a: "b" } },
