@@ -1,6 +1,5 @@
 /** Wires a node's audit trail. Its writer is loaded only with `odradek.audit.enable`. */
 
-import type { CleanupStack } from "../../base/cleanup-stack.ts";
 import type { Ports } from "../../base/ports.ts";
 import { isReadOnly } from "../../protocol/own/messages/mirrors.ts";
 import type { AnyApi } from "../broker/apis/handler/api.ts";
@@ -17,7 +16,7 @@ import { auditApis } from "../services/audit/apis.ts";
 import type { AuditHost } from "../services/audit/writer.ts";
 import { loggingAs } from "./components.ts";
 
-export function createAudit(config: LiveConfig, ports: Ports, cleanup: CleanupStack): AuditTrail {
+export function createAudit(config: LiveConfig, ports: Ports, cleanup: AsyncDisposableStack): AuditTrail {
   const parts = loggingAs("audit", ports);
   const queue = config.get("odradek.audit.enable") ? new AuditQueue(parts, { node: config.static.nodeId }) : null;
   const trail = new AuditTrail(parts.clock, parts.logger, queue);
@@ -82,13 +81,8 @@ export const allChanges: ReadonlyMap<string, ChangesOf> = new Map([
   ],
 ]);
 
-/** Returns what the listeners serve. Also wraps the legacy versions. */
-export function withAudit(
-  apis: ReadonlyMap<number, AnyApi>,
-  services: Services,
-  peers: Peers,
-): ReadonlyMap<number, AnyApi> {
-  if (services.legacyApis !== undefined) services.legacyApis = audited(services.legacyApis, allChanges);
+/** Returns what the listeners serve. */
+export function withAudit(apis: ReadonlyMap<number, AnyApi>, peers: Peers): ReadonlyMap<number, AnyApi> {
   return new Map([
     ...audited(apis, allChanges),
     ...auditApis(peers, auditHost).map((api) => [api.message.key, api] as const),

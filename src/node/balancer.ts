@@ -1,9 +1,8 @@
 /** Starts the balancer whenever this node is the active controller, once it has a mode or has been given a job. */
-import type { CleanupStack } from "../../base/cleanup-stack.ts";
 import type { Foundation } from "./foundation.ts";
 import type { Node } from "./node.ts";
 
-export function followBalancer(foundation: Foundation, node: Node, cleanup: CleanupStack): void {
+export function followBalancer(foundation: Foundation, node: () => Node, cleanup: AsyncDisposableStack): void {
   const { config, identity, metadata, onFatal } = foundation;
   const { controller, publisher, raft } = metadata;
   let startedEpoch = -1;
@@ -19,7 +18,7 @@ export function followBalancer(foundation: Foundation, node: Node, cleanup: Clea
       return;
     startedEpoch = epoch;
     const isActive = (): boolean => !isStopped && controller.isActive && raft.leader.epoch === epoch;
-    import("./balancer-driver.ts").then(({ runBalancer }) => runBalancer(foundation, node, isActive)).catch(onFatal);
+    import("./balancer-driver.ts").then(({ runBalancer }) => runBalancer(foundation, node(), isActive)).catch(onFatal);
   };
   publisher.subscribe(check);
   metadata.onControllerLost(() => {

@@ -3,39 +3,25 @@
  * failed startup and a shutdown both unwind.
  */
 
-import { CleanupStack } from "../../base/cleanup-stack.ts";
+import { unwind } from "../../base/cleanup.ts";
 import type { Logger, Ports } from "../../base/ports.ts";
 import type { AnyApi } from "../broker/apis/handler/api.ts";
 import type { Services } from "../broker/apis/handler/services.ts";
 import { apiByKey } from "../broker/apis/registry.ts";
 import { usabilityWarnings } from "../broker/apis/responses/cluster-facts.ts";
-import { ingressSettings } from "../broker/config/ingress.ts";
-import { ldapSettings } from "../broker/config/ldap.ts";
 import { LiveConfig } from "../broker/config/live.ts";
 import { overriddenSettings } from "../broker/config/overridden.ts";
 import type { StaticConfig } from "../broker/config/static-config.ts";
 import { startupState } from "../broker/lifecycle/health/startup.ts";
 import type { PartitionRegistration } from "../broker/metadata/image.ts";
-import { loginRules } from "../broker/server/listener-sasl.ts";
-import { CLIENT_SHARE, Server } from "../broker/server/server.ts";
 import { startupResponse } from "../client/network/startup-probe.ts";
 import { ConfigError } from "../common/files/config-error.ts";
 import { earlyListeners } from "./access.ts";
-import { startAudit, withAudit } from "./audit.ts";
-import { followBalancer } from "./balancer.ts";
-import { loggingAs } from "./components.ts";
 import { type Foundation, layFoundation } from "./foundation.ts";
 import type { BoundListeners } from "./listeners.ts";
-import { prepareMirroring, withMirrorApis } from "./mirroring.ts";
-import { assembleNode, type Node } from "./node.ts";
-import { withOwnApis } from "./own-apis.ts";
-import { serverSettings } from "./settings.ts";
-import { keepSpace } from "./space.ts";
-import { serveStatus } from "./status.ts";
+import type { Node } from "./node.ts";
 import { unservedIn } from "./unserved.ts";
-
-/** How long shutdown waits for the responses in flight. */
-const STOP_GRACE_MS = 5_000;
+import { wireNode } from "./wire-node.ts";
 
 const ONLY_BROKER_SHUTDOWN_MS = 500;
 
@@ -72,7 +58,7 @@ export interface BrokerOptions {
   /**
    * Starts another server before the logs are loaded. What it puts on the cleanup stack is closed first at shutdown.
    */
-  readonly attach?: (foundation: Foundation, services: Services, cleanup: CleanupStack) => Promise<void>;
+  readonly attach?: (foundation: Foundation, services: Services, cleanup: AsyncDisposableStack) => Promise<void>;
   /** Runs when the node has joined its cluster, while clients still wait at the gate. */
   readonly beforeServing?: (services: Services) => Promise<void>;
 }
@@ -85,7 +71,7 @@ export async function startBroker(options: BrokerOptions): Promise<Broker> {
   const { ports, clusterId, keepsSpareSpace = false, keepsLeaders } = options;
   const config = new LiveConfig(options.config, ports.logger, ports.disk);
   followLogLevel(config, ports.logger);
-  const cleanup = new CleanupStack();
+  const cleanup = new AsyncDisposableStack();
   const fatal = Promise.withResolvers<{ readonly error: unknown }>();
   let hasFailed = false;
   const onFatal = (error: unknown): void => {
@@ -98,26 +84,11 @@ export async function startBroker(options: BrokerOptions): Promise<Broker> {
       { config, ports, clusterId, onFatal, keepsSpareSpace, keepsLeaders },
       cleanup,
     );
-    const legacy = config.get("odradek.legacy.protocol.enable") ? await import("./legacy-protocol.ts") : null;
-    const hasTelemetry = config.static.isBroker && config.get("odradek.telemetry.enable");
-    const telemetry = hasTelemetry ? await import("./telemetry.ts") : null;
-    const ldap = ldapSettings(config.static);
-    const directory = ldap && (await import("./user-directory.ts"));
-    const node = assembleNode(foundation, cleanup);
+    const checks = { rereadSettings: options.rereadSettings, rejectTieredLogs: () => rejectTieredLogs(foundation) };
+    const { node, startServices } = await wireNode(foundation, options.apis ?? apiByKey, checks, cleanup);
     if (options.explainsStartup === true) {
       foundation.gate.respondEarly = (bytes) => startupResponse(bytes, () => startupState(node.services));
     }
-    if (config.static.isController) followBalancer(foundation, node, cleanup);
-    const startMirroring = config.static.isBroker ? prepareMirroring(foundation, node) : null;
-    const startupChecks = {
-      rereadSettings: options.rereadSettings,
-      rejectTieredLogs: () => rejectTieredLogs(foundation),
-    };
-    const status = serveStatus(foundation, node, startupChecks, cleanup);
-    const ownApis = withMirrorApis(withOwnApis(new Map([...(options.apis ?? apiByKey), ...status.apis])));
-    const apis = ldap && directory ? directory.serveDirectory(ldap, node.services, ports, ownApis) : ownApis;
-    legacy?.serveLegacyProtocol(foundation, node.services, apis, cleanup);
-    startServer(foundation, node, telemetry?.serveTelemetry(foundation, node.services, apis, cleanup) ?? apis, cleanup);
     const isTiered = config.static.isBroker && config.get("remote.log.storage.system.enable");
     const tiering = isTiered ? await (await import("./tiering.ts")).createTiering(foundation, node, cleanup) : null;
     if (options.attach !== undefined) await options.attach(foundation, node.services, cleanup);
@@ -127,14 +98,11 @@ export async function startBroker(options: BrokerOptions): Promise<Broker> {
     if (options.beforeServing !== undefined) await options.beforeServing(node.services);
     const broker = serve(foundation, node, cleanup);
     tiering?.start();
-    if (config.static.isBroker) keepSpace(foundation, node, cleanup);
-    startAudit(node.services, node.peers);
-    startMirroring?.(cleanup);
-    status.startNotifications();
+    startServices();
     return broker;
   } catch (failure) {
     hasFailed = true;
-    await cleanup.unwind().catch((error) => ports.logger.warn(`Cleanup after the failed startup failed: ${error}`));
+    await unwind(cleanup).catch((error) => ports.logger.warn(`Cleanup after the failed startup failed: ${error}`));
     throw failure;
   }
 }
@@ -144,50 +112,6 @@ function followLogLevel({ logLevels }: LiveConfig, logger: Logger): void {
   logger.setLevel?.(logLevels.threshold);
   logLevels.onChange(() => logger.setLevel?.(logLevels.threshold, logLevels.ownThresholds));
 }
-
-function startServer(foundation: Foundation, node: Node, apis: ReadonlyMap<number, AnyApi>, cleanup: CleanupStack) {
-  const { config, ports, gate, boundPorts, directories } = foundation;
-  const { services } = node;
-  const { clock, work, logger } = loggingAs("network", ports);
-  const settings = serverSettings(config, ports.descriptorsMax, ports.memoryBytes);
-  const { linksMax } = settings;
-  const freeSockets = (): number =>
-    Math.floor(linksMax() * CLIENT_SHARE) - server.connectionCount - (ingress?.socketCount ?? 0);
-  const ofIngress = ingressSettings(config.static);
-  const { ingress, api } =
-    ofIngress !== null && config.static.isBroker
-      ? loadIngress().createIngress(foundation, ofIngress, node, freeSockets, cleanup)
-      : {};
-  const server: Server = new Server({
-    clock,
-    work,
-    net: gate,
-    logger,
-    settings: ingress === undefined ? settings : { ...settings, linksMax: () => linksMax() - ingress.socketCount },
-    services,
-    apis: withAudit(api === undefined ? apis : new Map([...apis, [api.message.key, api]]), services, node.peers),
-  });
-  cleanup.defer(() => server.stop(STOP_GRACE_MS));
-  // These close first, so that the requests which wait in them are answered within the server's grace period.
-  cleanup.defer(() => {
-    if (config.static.isBroker) directories.brokerEpoch = node.lifecycle.brokerEpoch;
-    for (const each of [node.groups, node.transactions, node.shareStates]) each.close();
-    node.lifecycle.stop();
-  });
-  const limits = ["max.connections", "max.connections.per.ip", "max.connections.per.ip.overrides"] as const;
-  config.onChange(limits, () => server.limitsChanged());
-  const adopt: Server["adopt"] = (spec, listener) => {
-    const close = (): void => {
-      listener.close();
-      ingress?.stop();
-    };
-    const accept = server.adopt(spec, { port: listener.port, close });
-    return ingress?.before(spec.name, accept) ?? accept;
-  };
-  boundPorts.serveWith({ adopt }, loginRules(config, services, loggingAs("security", ports), cleanup));
-}
-
-const loadIngress = (): typeof import("./ingress.ts") => require("./ingress.ts");
 
 /** Resolves when the logs are loaded and the controller has unfenced the broker. */
 async function joinCluster({ config, gate, metadata }: Foundation, node: Node): Promise<undefined> {
@@ -214,7 +138,7 @@ function rejectTieredLogs({ config, metadata }: Foundation): void {
   );
 }
 
-function serve(foundation: Foundation, { replicas, lifecycle, services }: Node, cleanup: CleanupStack): Broker {
+function serve(foundation: Foundation, { replicas, lifecycle, services }: Node, cleanup: AsyncDisposableStack): Broker {
   const { config, ports, gate, identity, listeners, audit } = foundation;
   if (config.static.isBroker) replicas.start();
   else replicas.startWithoutReplicas();
@@ -238,7 +162,7 @@ function serve(foundation: Foundation, { replicas, lifecycle, services }: Node, 
       await lifecycle.controlledShutdown(isOnly ? ONLY_BROKER_SHUTDOWN_MS : config.get("controller.socket.timeout.ms"));
     }
     stopWatching?.();
-    await cleanup.unwind();
+    await unwind(cleanup);
     ports.logger.info("Stopped: shut down completed");
   };
   let stopping: Promise<void> | null = null;

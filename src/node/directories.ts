@@ -1,6 +1,6 @@
 /** The startup stage that locks the log directories. Their logs are loaded later, once the metadata is known. */
 
-import { allFinished, type CleanupStack } from "../../base/cleanup-stack.ts";
+import { allFinished } from "../../base/cleanup.ts";
 import type { Ports } from "../../base/ports.ts";
 import { LogDirectory } from "../../storage/log-dir/log-dir.ts";
 import type { LiveConfig } from "../broker/config/live.ts";
@@ -26,7 +26,7 @@ export async function lockDirectories(
   config: LiveConfig,
   ports: Ports,
   identity: Identity,
-  cleanup: CleanupStack,
+  cleanup: AsyncDisposableStack,
 ): Promise<LockedDirectories> {
   const all: LogDirectory[] = [];
   const failures = new DirectoryFailures();

@@ -3,7 +3,7 @@
  * topics, and partitions need their logs.
  */
 
-import { allFinished } from "../../base/cleanup-stack.ts";
+import { allFinished } from "../../base/cleanup.ts";
 import type { Logger } from "../../base/ports.ts";
 import { resolveDuplicateLogs } from "../../storage/log-dir/duplicate-logs.ts";
 import type { LogDirectory } from "../../storage/log-dir/log-dir.ts";

@@ -1,6 +1,5 @@
 /** The startup stages that acquire resources: identity, directory locks, ports and the metadata log. */
 
-import type { CleanupStack } from "../../base/cleanup-stack.ts";
 import type { Ports } from "../../base/ports.ts";
 import type { LiveConfig } from "../broker/config/live.ts";
 import { BOOTSTRAP_FILE } from "../broker/identity/format.ts";
@@ -44,7 +43,7 @@ export interface Foundation extends Omit<FoundationOptions, "clusterId" | "keeps
 /** The stage that reads a node's files. `next-startup.ts` runs it too, so a new check of a file belongs here. */
 export async function openFiles(
   { config, ports, clusterId }: Pick<FoundationOptions, "config" | "ports" | "clusterId">,
-  cleanup: CleanupStack,
+  cleanup: AsyncDisposableStack,
 ): Promise<Pick<Foundation, "certificates" | "identity">> {
   // First, so that a wrong key store or keytab fails the startup before a directory is formatted.
   const certificates = new ListenerCertificates(config, loggingAs("security", ports));
@@ -53,7 +52,7 @@ export async function openFiles(
   return { certificates, identity: await openCluster(await clusterOptions(config.static, ports, clusterId)) };
 }
 
-export async function layFoundation(options: FoundationOptions, cleanup: CleanupStack): Promise<Foundation> {
+export async function layFoundation(options: FoundationOptions, cleanup: AsyncDisposableStack): Promise<Foundation> {
   const { config, ports, onFatal } = options;
   const { certificates, identity } = await openFiles(options, cleanup);
   const { interBrokerListenerName, controllerListenerNames } = config.static;

@@ -1,6 +1,6 @@
 /** Serves RelayHttp: for the containers that stand in for a registry or REST Proxy, and for commands on a node. */
 
-import { CleanupStack } from "../../base/cleanup-stack.ts";
+import { unwind } from "../../base/cleanup.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import { type RelayedResponse, RelayHttp } from "../../protocol/own/messages/relay-http.ts";
 import { type AnyApi, ownApi } from "../broker/apis/handler/api.ts";
@@ -41,8 +41,8 @@ export function withHttpRelay(options: BrokerOptions, onlyListener?: string): Br
       await options.attach?.(foundation, services, cleanup);
       const peers = new Peers(foundation);
       cleanup.defer(() => peers.close());
-      const own = new CleanupStack();
-      cleanup.defer(() => own.unwind());
+      const own = new AsyncDisposableStack();
+      cleanup.defer(() => unwind(own));
       attached.resolve(async () => {
         const { RelayServer } = await import("../services/http/relay/serve.ts");
         // Kafka requests wait at the gate until the node is ready.

@@ -1,11 +1,11 @@
 /** Wires the PROXY protocol and routing by server name. Loaded only if a listener uses one of them. */
 
-import type { CleanupStack } from "../../base/cleanup-stack.ts";
 import { errorName, KafkaError } from "../../protocol/errors.ts";
 import { newDescribeListenerRoute } from "../../protocol/generated/own/describe-listener-route.ts";
 import type { Message } from "../../protocol/message.ts";
 import { convertResponse } from "../../protocol/own/convert.ts";
 import { type AnyApi, ownApi } from "../broker/apis/handler/api.ts";
+import type { Routing } from "../broker/apis/handler/services.ts";
 import { onCluster } from "../broker/apis/security/access.ts";
 import { type IngressSettings, ROUTED_LISTENERS } from "../broker/config/ingress.ts";
 import { ConnectionClosed, type Peers } from "../broker/internode/peers.ts";
@@ -17,7 +17,6 @@ import { RouteWatch } from "../broker/server/ingress/route-watch.ts";
 import { type ListenerRoute, Routes } from "../broker/server/ingress/routes.ts";
 import { loggingAs } from "./components.ts";
 import type { Foundation } from "./foundation.ts";
-import type { Node } from "./node.ts";
 
 const KEY_BYTES = 32;
 const ALL_INTERFACES = ["", "0.0.0.0", "::"];
@@ -37,10 +36,10 @@ export const DescribeListenerRoute: Message<string, RouteResponse> = convertResp
 export function createIngress(
   foundation: Foundation,
   settings: IngressSettings,
-  { peers, services }: Pick<Node, "peers" | "services">,
+  peers: Peers,
   freeSockets: () => number,
-  cleanup: CleanupStack,
-): { readonly ingress: Ingress; readonly api: AnyApi } {
+  cleanup: AsyncDisposableStack,
+): { readonly ingress: Ingress; readonly api: AnyApi; readonly routing: Routing | undefined } {
   const { config, identity, metadata } = foundation;
   const ports = loggingAs("network", foundation.ports);
   const forwardingKey = ports.random.bytes(KEY_BYTES);
@@ -53,11 +52,12 @@ export function createIngress(
   forwarder.imageChanged(metadata.publisher.image);
   metadata.publisher.subscribe(({ after }) => forwarder.imageChanged(after));
   const nameless = new NamelessClients(ports, routes);
+  let routing: Routing | undefined;
   if (settings.routed.size > 0) {
     const watch = new RouteWatch(ports, routes, settings.routed);
     watch.start();
     cleanup.defer(() => watch.stop());
-    services.routing = {
+    routing = {
       check: () => watch.check(),
       faults: () => ({ blocked: watch.blocked, nameless: nameless.recent }),
     };
@@ -65,6 +65,7 @@ export function createIngress(
   const observeNameless = nameless.onRequest;
   return {
     ingress: new Ingress({ ports, settings, forwarder, forwardingKey, observeNameless, freeSockets }),
+    routing,
     api: routeApi(foundation, settings, forwardingKey),
   };
 }

@@ -1,6 +1,5 @@
 /** What a node tells others of its listeners. */
 import { expect, test } from "bun:test";
-import { CleanupStack } from "../../base/cleanup-stack.ts";
 import { MemoryNet } from "../../base/testing/memory-net.ts";
 import { parseStatic } from "../broker/config/static.ts";
 import { Gate } from "../broker/server/gate.ts";
@@ -11,7 +10,7 @@ async function told(listeners: string, advertised?: string): Promise<string[]> {
   if (advertised !== undefined) overrides.push(["advertised.listeners", advertised]);
   const net = Object.assign(new MemoryNet(), { hostName: async () => "kafka7.example.org" });
   const config = parseStatic({ file: null, overrides, workingDirectory: "/" });
-  const { advertised: bound } = await bindListeners(config, new Gate(net, 1), () => null, new CleanupStack());
+  const { advertised: bound } = await bindListeners(config, new Gate(net, 1), () => null, new AsyncDisposableStack());
   return [...bound.broker, ...bound.controller].map(({ name, host, port }) => `${name} ${host}:${port}`);
 }
 

@@ -4,7 +4,6 @@
  */
 
 import { assert } from "../../base/assert.ts";
-import type { CleanupStack } from "../../base/cleanup-stack.ts";
 import type { Address, Link, LinkEvents, Listener, Net } from "../../base/ports.ts";
 import { ingressSettings } from "../broker/config/ingress.ts";
 import { listenerConfig } from "../broker/config/listener-config.ts";
@@ -50,7 +49,7 @@ export async function bindListeners(
   config: StaticConfig,
   gate: Gate,
   tlsOf: (listener: string) => ListenerTls | null,
-  cleanup: CleanupStack,
+  cleanup: AsyncDisposableStack,
 ): Promise<BoundPorts> {
   const bound = new Map<string, BoundPort>();
   cleanup.defer(() => {

@@ -1,8 +1,8 @@
 /** Serves mirroring. Only its APIs are loaded until the cluster has a mirror or a mirror command arrives. */
 
-import type { CleanupStack } from "../../base/cleanup-stack.ts";
 import { KafkaError } from "../../protocol/errors.ts";
 import type { AnyApi } from "../broker/apis/handler/api.ts";
+import type { Mirrors } from "../broker/apis/handler/mirrors.ts";
 import { hasMirrorTopics } from "../broker/metadata/state-topics.ts";
 import { MIRROR_STATE } from "../broker/metadata/topic-names.ts";
 import { holdLimitMs } from "../broker/txn/hold.ts";
@@ -32,43 +32,45 @@ export function withMirrorApis(apis: ReadonlyMap<number, AnyApi>): ReadonlyMap<n
   return new Map([...apis, ...mirrorApis.map((api) => [api.message.key, api] as const)]);
 }
 
-/** Subscribes to the metadata. Call the result when the broker has joined its cluster. */
+/** Subscribes to the metadata. Call `start` when the broker has joined its cluster. */
 export function prepareMirroring(
-  { ports, metadata, clusterClock }: Foundation,
-  { services, peers }: Node,
-): (cleanup: CleanupStack) => void {
+  { ports, metadata, clusterClock, config }: Foundation,
+  node: () => Node,
+): { readonly mirrors: Mirrors; start(cleanup: AsyncDisposableStack): void } {
   let service: MirrorService | null = null;
   let isServing = false;
   const started = (): MirrorService => {
     if (!isServing) throw new KafkaError("BROKER_NOT_AVAILABLE", "The broker is starting or shutting down.");
-    service ??= createService(services, peers, loggingAs("mirror", { ...ports, clock: clusterClock }));
+    service ??= createService(node().services, node().peers, loggingAs("mirror", { ...ports, clock: clusterClock }));
     return service;
   };
   const startIfUsed = (): void => {
-    if (isServing && services.image().topicsByName.has(MIRROR_STATE)) started();
+    if (isServing && metadata.publisher.image.topicsByName.has(MIRROR_STATE)) started();
   };
-  const pointClient = (timeoutMs: number) => loadClient().ownClient(services, peers, "recovery-point", timeoutMs);
-  services.mirrors = {
+  const pointClient = (timeoutMs: number) =>
+    loadClient().ownClient(node().services, node().peers, "recovery-point", timeoutMs);
+  const mirrors: Mirrors = {
     command: async (command) => started().command(command),
     recoveryPoint: (request, mayDescribe) =>
-      loadPoints().servePoint(services, peers, pointClient, request, mayDescribe),
+      loadPoints().servePoint(node().services, node().peers, pointClient, request, mayDescribe),
     async fromPeer(request) {
       const { holdsTransactions, neededMs } = (request ?? {}) as Record<string, unknown>;
       if (holdsTransactions === undefined) return started().fromPeer(request);
-      const { hold } = services.transactions;
-      return holdsTransactions ? hold.begin(holdLimitMs(services.config, Number(neededMs))) : hold.end();
+      const { hold } = node().services.transactions;
+      return holdsTransactions ? hold.begin(holdLimitMs(config, Number(neededMs))) : hold.end();
     },
     lags: () => service?.lags() ?? [],
     health: () => service?.health() ?? [],
   };
   metadata.publisher.subscribe(startIfUsed);
-  return (cleanup) => {
+  const start = (cleanup: AsyncDisposableStack): void => {
     isServing = true;
     startIfUsed();
-    if (hasMirrorTopics(services.image())) started(); // it reports that their state is missing
+    if (hasMirrorTopics(metadata.publisher.image)) started(); // it reports that their state is missing
     cleanup.defer(() => {
       isServing = false;
       service?.stop();
     });
   };
+  return { mirrors, start };
 }

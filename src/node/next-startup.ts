@@ -1,5 +1,5 @@
 /** Runs the stages of a startup that can reject a node's files, beside the running node. It changes nothing. */
-import { CleanupStack } from "../../base/cleanup-stack.ts";
+import { unwind } from "../../base/cleanup.ts";
 import { messageOf } from "../../base/message-of.ts";
 import { type Address, type Disk, type DiskError, ListenError, type Logger, type Ports } from "../../base/ports.ts";
 import { ingressSettings } from "../broker/config/ingress.ts";
@@ -27,7 +27,7 @@ export interface RunningNodeFacts {
 /** Why the next startup would fail, or would come up without the node's data; null if neither. */
 export async function startupError(node: RunningNodeFacts, rereadSettings: () => StaticConfig): Promise<string | null> {
   const ports = { ...node.ports, logger: silent, disk: withoutWrites(node.ports.disk, node.failed) };
-  const cleanup = new CleanupStack();
+  const cleanup = new AsyncDisposableStack();
   try {
     const next = rereadSettings();
     if (isEmptyDirectory(ports.disk, next.metadataLogDir))
@@ -50,7 +50,7 @@ export async function startupError(node: RunningNodeFacts, rereadSettings: () =>
     // Whatever these stages throw ends a startup.
     return failure instanceof ListenError ? `It cannot ${failure.message}` : messageOf(failure);
   } finally {
-    await cleanup.unwind();
+    await unwind(cleanup);
   }
 }
 

@@ -1,10 +1,8 @@
 /** The startup stage that builds the broker's components and subscribes them to the metadata. It does no I/O. */
 
-import type { CleanupStack } from "../../base/cleanup-stack.ts";
 import { configResourceTypes } from "../../protocol/config-resources.ts";
 import { RequestMetrics } from "../broker/apis/handler/request-metrics.ts";
 import type { Services } from "../broker/apis/handler/services.ts";
-import { apis } from "../broker/apis/registry.ts";
 import { AutoTopicCreation } from "../broker/apis/topics/auto-topic-creation.ts";
 import { InternalTopicCreation } from "../broker/apis/topics/internal-topic-creation.ts";
 import { isCordoned } from "../broker/config/cordoned.ts";
@@ -66,14 +64,22 @@ interface Coordinators extends Pick<Services, "producerIds" | "autoTopics"> {
 /** About the memory of one producer id in one partition. */
 const PRODUCER_BYTES = 400;
 
-export interface Node extends Partitions, Coordinators {
-  readonly services: Services;
+export interface Components extends Partitions, Coordinators {
+  /** Those that every node has. */
+  readonly core: Omit<Services, "apis">;
   /** For the clients inside this node. */
   readonly peers: Peers;
 }
 
-/** The caller defers closing the coordinators: they must close before the server, which needs `services`. */
-export function assembleNode(foundation: Foundation, cleanup: CleanupStack): Node {
+export interface Node extends Omit<Components, "core"> {
+  readonly services: Services;
+}
+
+/**
+ * `whole` returns the node when its optional services exist too, which is before anything runs. The caller defers
+ * closing the coordinators: they must close before the server, which needs `services`.
+ */
+export function assembleNode(foundation: Foundation, whole: () => Node, cleanup: AsyncDisposableStack): Components {
   const partitions = createPartitions(foundation, cleanup, (topic, partition) =>
     followLateReplica(foundation, node, topic, partition),
   );
@@ -81,16 +87,16 @@ export function assembleNode(foundation: Foundation, cleanup: CleanupStack): Nod
   cleanup.defer(() => peers.close());
   const coordinators = createCoordinators(foundation, partitions, async (batch): Promise<number> => {
     const { produceAsNode } = await import("../broker/internode/own-produce.ts");
-    return produceAsNode(node.services, peers, `broker-${foundation.identity.nodeId}-dead-letters`, batch);
+    return produceAsNode(whole().services, peers, `broker-${foundation.identity.nodeId}-dead-letters`, batch);
   });
   cleanup.defer(() => coordinators.verifier.close());
-  const schemas = new LazyRegistry(foundation, () => node);
+  const schemas = new LazyRegistry(foundation, whole);
   cleanup.defer(() => schemas.stop());
-  const node: Node = {
+  const node: Components = {
     ...partitions,
     ...coordinators,
     peers,
-    services: { ...createServices(foundation, partitions, coordinators), schemas },
+    core: { ...createServices(foundation, partitions, coordinators), schemas },
   };
   followMetadata(foundation, node);
   followDirectoryFailures(foundation, node);
@@ -100,7 +106,7 @@ export function assembleNode(foundation: Foundation, cleanup: CleanupStack): Nod
 
 function createPartitions(
   foundation: Foundation,
-  cleanup: CleanupStack,
+  cleanup: AsyncDisposableStack,
   onLateReplica: (topic: string, partition: number) => void,
 ): Partitions {
   const { ports, peerPorts, config, identity, directories, metadata } = foundation;
@@ -210,7 +216,7 @@ function createServices(
   foundation: Foundation,
   { replicas, health, lifecycle }: Partitions,
   coordinators: Coordinators,
-): Omit<Services, "schemas"> {
+): Omit<Services, "schemas" | "apis"> {
   const { ports, config, identity, metadata } = foundation;
   const { clock, random, logger } = ports;
   const { raft, publisher } = metadata;
@@ -226,7 +232,6 @@ function createServices(
     nodeId: identity.nodeId,
     clusterId: identity.clusterId,
     startThread: ports.work.startThread,
-    apis,
     config,
     authorizer: metadata.authorizer,
     tokenSecrets: tokenSecrets(config),
@@ -262,12 +267,12 @@ function createServices(
     autoTopics,
     internalTopics: new InternalTopicCreation(config, channel, clock),
     ...quotaParts(clock, config, image),
-    requestMetrics: config.static.metricsListener === null ? null : new RequestMetrics(),
+    requestMetrics: new RequestMetrics(config.static.metricsListener !== null),
   };
 }
 
 /** Metadata listeners run one after the other, in subscription order. */
-function followMetadata({ ports, config, identity: { nodeId }, metadata }: Foundation, node: Node): void {
+function followMetadata({ ports, config, identity: { nodeId }, metadata }: Foundation, node: Components): void {
   const { publisher } = metadata;
   const { loading, replicas, groups, transactions, shareStates, lifecycle, registrar, assignments } = node;
   const ownConfig = (image: MetadataImage) => configOf(image, configResourceTypes.broker, String(nodeId));
@@ -290,7 +295,12 @@ function followMetadata({ ports, config, identity: { nodeId }, metadata }: Found
 }
 
 /** Repeats the metadata change for the listeners that come after the replicas, and needed this one. */
-function followLateReplica({ identity, metadata }: Foundation, node: Node, name: string, partition: number): void {
+function followLateReplica(
+  { identity, metadata }: Foundation,
+  node: Components,
+  name: string,
+  partition: number,
+): void {
   const { image } = metadata.publisher;
   const topic = image.topicsByName.get(name);
   if (topic === undefined) return;
@@ -300,7 +310,7 @@ function followLateReplica({ identity, metadata }: Foundation, node: Node, name:
   for (const each of [node.transactions, node.shareStates, node.assignments]) each.changed(changes);
 }
 
-function followDirectoryFailures({ directories, identity, onFatal }: Foundation, node: Node): void {
+function followDirectoryFailures({ directories, identity, onFatal }: Foundation, node: Components): void {
   directories.failures.handle((directory, error) => {
     node.replicas.directoryFailed(directory);
     for (const { path, id } of identity.directories) if (path === directory.path) node.lifecycle.directoryFailed(id);

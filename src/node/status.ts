@@ -1,12 +1,12 @@
 /** Serves the verdict, this node's report and notifications. Only their APIs are loaded until the first use. */
 
-import type { CleanupStack } from "../../base/cleanup-stack.ts";
 import { CLUSTER_NAME } from "../../protocol/acls.ts";
 import { configResourceTypes } from "../../protocol/config-resources.ts";
 import { AlterStatus, ReportBackup } from "../../protocol/own/messages/alter-status.ts";
 import { DescribeStatus, type DescribeStatusResponse } from "../../protocol/own/messages/describe-status.ts";
 import type { Reply } from "../../protocol/own/messages/json-reply.ts";
 import { type AnyApi, ownApi } from "../broker/apis/handler/api.ts";
+import type { ClusterStatus } from "../broker/apis/handler/cluster-status.ts";
 import { allows, onCluster } from "../broker/apis/security/access.ts";
 import { STATUS_STATE_PREFIX } from "../broker/config/rows/own.ts";
 import type { StaticConfig } from "../broker/config/static-config.ts";
@@ -36,19 +36,20 @@ export interface StartupChecks {
   rejectTieredLogs(): void;
 }
 
-/** Sets `services.status`. Call `startNotifications` when the node serves. */
+/** Call `startNotifications` when the node serves. */
 export function serveStatus(
   foundation: Foundation,
-  { services, peers }: Pick<Node, "services" | "peers">,
+  whole: () => Node,
   { rereadSettings, rejectTieredLogs }: StartupChecks,
-  cleanup: CleanupStack,
-): { readonly apis: [number, AnyApi][]; startNotifications(): void } {
+  cleanup: AsyncDisposableStack,
+): { readonly apis: [number, AnyApi][]; readonly verdicts: ClusterStatus; startNotifications(): void } {
   const { ports, config, certificates, metadata } = foundation;
   const history = new MetadataHistory();
   metadata.publisher.subscribe(({ before, after }) => history.changed(before, after));
   const startedMs = ports.clock.ticksMs();
   let lastStartupError: string | null = null;
   const startupError = async (): Promise<string | null> => {
+    const { services } = whole();
     // A read from a stalled disk would block the event loop.
     const isStalled = services.health.directories.some(({ state }) => state === "stalled");
     if (rereadSettings === undefined || isStalled) return lastStartupError;
@@ -61,6 +62,7 @@ export function serveStatus(
   let status: StatusNode | null = null;
   const started = (): StatusNode => {
     if (status !== null) return status;
+    const { services, peers } = whole();
     const { disk, net } = ports;
     const controller = { ...ports, net: certificates.toward(config.static.controllerListenerNames[0] ?? "", net) };
     const { nodeClient, asNode } = loadClient();
@@ -74,17 +76,18 @@ export function serveStatus(
     return status;
   };
   cleanup.defer(() => status?.close());
-  if (config.static.isBroker)
-    services.status = {
-      verdict: (request) => started().service.verdict(request),
-      applications: (waitMs) => started().service.applications(waitMs),
-      recent: () => started().service.recent(),
-    };
+  const verdicts: ClusterStatus = {
+    verdict: (request) => started().service.verdict(request),
+    applications: (waitMs) => started().service.applications(waitMs),
+    recent: () => started().service.recent(),
+  };
   const followSettings = (): void =>
     (URL_SETTINGS.some((name) => config.get(name)) ? started() : status)?.notifier.followSettings();
   return {
     apis: [...verdictApis(started), ...commandApis(started)].map((each) => [each.message.key, each]),
+    verdicts,
     startNotifications() {
+      const { services } = whole();
       followSettings();
       const [notice] = stateChange("stopped", String(services.nodeId), null);
       const stored = configOf(services.image(), configResourceTypes.broker, "");

@@ -1,6 +1,5 @@
 /** Builds tiered storage. This file, and all that it imports, is loaded only with `remote.log.storage.system.enable`. */
 
-import type { CleanupStack } from "../../base/cleanup-stack.ts";
 import { StoreError } from "../../base/object-store.ts";
 import { storeLocation } from "../broker/config/remote-storage.ts";
 import { asNode, nodeClient } from "../broker/internode/node-client.ts";
@@ -15,7 +14,7 @@ import type { Node } from "./node.ts";
 export async function createTiering(
   foundation: Foundation,
   { replicas, services, peers }: Node,
-  cleanup: CleanupStack,
+  cleanup: AsyncDisposableStack,
 ): Promise<Tiering> {
   const { config, identity, metadata } = foundation;
   const { nodeId, clusterId } = identity;

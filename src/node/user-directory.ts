@@ -24,15 +24,14 @@ export function openDirectory(
   return new LdapDirectory({ settings, clock, readTlsFiles, image });
 }
 
-/** @throws ConfigError */
+/** Also returns `apis` with that of the check. @throws ConfigError */
 export function serveDirectory(
   settings: LdapSettings,
-  services: Services,
+  { config, image }: Pick<Services, "config" | "image">,
   { clock, disk, logger }: Ports,
   apis: ReadonlyMap<number, AnyApi>,
-): ReadonlyMap<number, AnyApi> {
-  const directory = openDirectory(settings, services.config.static, { clock, disk }, () => services.image());
-  services.directory = directory;
+): { readonly directory: LdapDirectory; readonly apis: ReadonlyMap<number, AnyApi> } {
+  const directory = openDirectory(settings, config.static, { clock, disk }, image);
   if (!settings.usesStartTls && settings.urls.some((url) => url.startsWith("ldap:")))
     logger.warn("odradek.ldap.start.tls is false: users' passwords reach the directory in the clear");
   const check = ownApi({
@@ -44,5 +43,5 @@ export function serveDirectory(
       servers: await directory.check(user, Math.max(1, timeoutMs)),
     }),
   });
-  return new Map<number, AnyApi>([...apis, [CheckDirectory.key, check]]);
+  return { directory, apis: new Map<number, AnyApi>([...apis, [CheckDirectory.key, check]]) };
 }

@@ -53,7 +53,7 @@ export function invoke<AnyCall extends Call, Result>(
   let result: HandlerResult<unknown> | Promise<HandlerResult<unknown>>;
   try {
     if (meter !== null) {
-      meter.times = services.requestMetrics?.begin(api, request, call.apiVersion, transport.arrivedMs()) ?? null;
+      meter.times = services.requestMetrics?.begin(api, request, call.apiVersion, transport) ?? null;
       if (call.quotaStartMs !== null) meter.usage = usageOf(services, api, request, call, call.quotaStartMs);
     }
     authorize(services, api.access, request, call, call.listenerKind);

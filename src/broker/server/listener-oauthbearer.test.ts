@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { generateKeyPairSync, type KeyObject, sign } from "node:crypto";
-import { CleanupStack } from "../../../base/cleanup-stack.ts";
+import { unwind } from "../../../base/cleanup.ts";
 import type { HttpQuestion } from "../../../base/ports.ts";
 import { Prng } from "../../../base/prng.ts";
 import { FakeClock } from "../../../base/testing/fake-clock.ts";
@@ -50,7 +50,7 @@ function tokenOf(claims: Claims = {}, by: { kid: string; privateKey: KeyObject }
 }
 
 /** Takes the identity provider's responses. The last one repeats; null means no response. */
-function listener(changed: Given = {}, responses: (string | null)[] = [keySet(first)], cleanup?: CleanupStack) {
+function listener(changed: Given = {}, responses: (string | null)[] = [keySet(first)], cleanup?: AsyncDisposableStack) {
   const clock = new FakeClock(NOW_S * 1000);
   const requests: string[] = [];
   const warnings: string[] = [];
@@ -142,7 +142,7 @@ test("old keys are refreshed, and a removed key is no longer valid", async () =>
 });
 
 test("keys are refreshed without a login, so that an outage does not bring back a withdrawn one", async () => {
-  const cleanup = new CleanupStack();
+  const cleanup = new AsyncDisposableStack();
   const refresh = { "sasl.oauthbearer.jwks.endpoint.refresh.ms": "20000" };
   const { clock, logIn, requests } = listener(refresh, [keySet(first), null, keySet(second), null], cleanup);
   const pass = async (seconds: number) => {
@@ -154,7 +154,7 @@ test("keys are refreshed without a login, so that an outage does not bring back 
   await pass(240);
   const claims = { exp: NOW_S + 9_000 };
   expect([await logIn(tokenOf(claims)), await logIn(tokenOf(claims, second))]).toEqual(["rejected", "alice"]);
-  await cleanup.unwind();
+  await unwind(cleanup);
   const count = requests.length;
   await pass(60);
   expect(requests.length).toBe(count);

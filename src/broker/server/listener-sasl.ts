@@ -1,5 +1,4 @@
 /** The SASL rules of a listener. PLAIN users come from its JAAS configuration, SCRAM users from the metadata. */
-import type { CleanupStack } from "../../../base/cleanup-stack.ts";
 import { messageOf } from "../../../base/message-of.ts";
 import type { Ports, Random } from "../../../base/ports.ts";
 import { principalOf, UNKNOWN_GROUPS } from "../../../protocol/principals.ts";
@@ -41,7 +40,7 @@ export function loginRules(
   { static: config }: LiveConfig,
   services: Credentials,
   ports: SaslPorts,
-  cleanup?: CleanupStack,
+  cleanup?: AsyncDisposableStack,
 ): (listener: string) => LoginRules | undefined {
   const made = new Map<string, LoginRules | undefined>();
   const make = (listener: string): LoginRules | undefined => {
@@ -94,7 +93,12 @@ export function acceptsOAuth(config: StaticConfig): boolean {
 }
 
 /** The reason for rejecting a token is logged, and never sent to the client. */
-function tokenCheck(config: StaticConfig, listener: string, ports: SaslPorts, cleanup?: CleanupStack): TokenCheck {
+function tokenCheck(
+  config: StaticConfig,
+  listener: string,
+  ports: SaslPorts,
+  cleanup?: AsyncDisposableStack,
+): TokenCheck {
   if (acceptsUnsignedTokens(config, listener)) return unsignedTokenCheck(config, listener, ports);
   const { jwks, rules } = tokenSettings(config, listener);
   const keys = new Jwks(jwks, ports);

@@ -6,7 +6,6 @@ import { failedLogin } from "../../common/audit/event.ts";
 import { FailedLogins } from "../../common/security/failed-logins.ts";
 import type { AnyApi, ListenerKind } from "../apis/handler/api.ts";
 import { ListenerCounts } from "../apis/handler/listener-counts.ts";
-import { OutputBudget } from "../apis/handler/output-budget.ts";
 import type { Services } from "../apis/handler/services.ts";
 import type { Arrival } from "../quota/connection-rates.ts";
 import { Connection, type ConnectionContext } from "./connection.ts";
@@ -16,9 +15,9 @@ import type { LoginRules } from "./login.ts";
 import { RateLimitedLog } from "./rate-limited-log.ts";
 import { RequestKinds } from "./request-kinds.ts";
 import { RequestMemory } from "./request-memory.ts";
+import { type ServerState, serverState } from "./server-state.ts";
 import type { ServerSettings } from "./settings.ts";
 import { GATHER_BYTES } from "./socket-writer.ts";
-import { Turn } from "./turn.ts";
 
 const IDLE_CHECK_MS_MAX = 5_000;
 const IDLE_CHECK_MS_MIN = 50;
@@ -52,6 +51,8 @@ export interface ServerParts {
   readonly logger: Logger;
   readonly settings: ServerSettings;
   readonly services: Services;
+  /** Default: a state that no handler reads. */
+  readonly state?: ServerState;
   readonly apis: ReadonlyMap<number, AnyApi>;
 }
 
@@ -61,8 +62,8 @@ export class Server {
   readonly #limits: Readonly<Record<ListenerKind, ConnectionLimits>>;
   readonly #context: ConnectionContext;
   readonly #listeners: Listener[] = [];
-  readonly #connections = new Set<Connection>();
-  readonly #counts = new Map<string, ListenerCounts>();
+  readonly #connections: Set<Connection>;
+  readonly #counts: Map<string, ListenerCounts>;
   /** Rejected connections whose close is delayed. */
   readonly #rejected = new Set<() => void>();
   #connectionCount = 0;
@@ -75,24 +76,21 @@ export class Server {
   constructor(parts: ServerParts) {
     const { clock, logger, settings } = parts;
     this.#parts = parts;
-    parts.services.connections = this.#connections;
-    parts.services.listenerCounts = this.#counts;
+    const { turn, shared } = parts.state ?? serverState(clock, logger, settings);
+    this.#connections = shared.connections;
+    this.#counts = shared.listenerCounts;
     this.#limits = { broker: new ConnectionLimits(settings), controller: new ConnectionLimits(settings) };
     this.#badInput = new RateLimitedLog(clock, (line) => logger.warn(line));
     this.#rejections = new RateLimitedLog(clock, (line) => logger.info(line));
     const failedLogins = new FailedLogins(clock, (line) => logger.warn(line));
-    parts.services.failedLogins = { http: new FailedLogins(clock, (line) => logger.warn(line)) };
     const memory = new RequestMemory(() => settings.inputBytesMax(), parts.work);
-    const turn = new Turn(clock);
-    const output = new OutputBudget(turn.scheduler, () => settings.outputBytesMax());
-    parts.services.output = output;
     this.#context = {
       clock,
       logger,
       settings,
       dispatch: new Dispatch(parts.apis, parts.services, logger, memory, turn),
       memory,
-      output,
+      output: shared.output,
       turn,
       kinds: new RequestKinds(parts.apis),
       gather: new Uint8Array(GATHER_BYTES),

@@ -1,6 +1,6 @@
 /** Binds the gateway's port through the same network and TLS code as a Kafka listener. */
 
-import { CleanupStack } from "../../../base/cleanup-stack.ts";
+import { unwind } from "../../../base/cleanup.ts";
 import {
   type Address,
   type Link,
@@ -11,7 +11,6 @@ import {
 } from "../../../base/ports.ts";
 import { stackOf } from "../../../base/stack.ts";
 import type { RequestContext } from "../../broker/apis/handler/api.ts";
-import { RequestMetrics } from "../../broker/apis/handler/request-metrics.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import type { LiveConfig } from "../../broker/config/live.ts";
 import type { Peers } from "../../broker/internode/peers.ts";
@@ -59,7 +58,7 @@ export interface HttpListener {
 /** @throws ListenError */
 export function listenHttp(parts: GatewayParts): Promise<HttpListener> {
   return listenWith(parts, async (cleanup) => {
-    parts.services.requestMetrics ??= new RequestMetrics();
+    parts.services.requestMetrics?.turnOn();
     return (await import("./server/app.ts")).createServer(parts, cleanup);
   });
 }
@@ -67,10 +66,10 @@ export function listenHttp(parts: GatewayParts): Promise<HttpListener> {
 /** @throws ListenError */
 export async function listenWith(
   { settings, foundation }: ListenerParts,
-  createServer: (cleanup: CleanupStack) => Promise<Accept>,
+  createServer: (cleanup: AsyncDisposableStack) => Promise<Accept>,
 ): Promise<HttpListener> {
   const { net, clock, logger } = foundation.ports;
-  const cleanup = new CleanupStack();
+  const cleanup = new AsyncDisposableStack();
   let loading: Promise<Accept> | null = null;
   let serve: Accept | null = null;
 
@@ -104,7 +103,7 @@ export async function listenWith(
   const close = (): Promise<void> => {
     listener.close();
     connections.destroy();
-    return cleanup.unwind();
+    return unwind(cleanup);
   };
   return { url: urlOf(tls === undefined ? "http" : "https", { host, port: listener.port }), close };
 }

@@ -217,7 +217,7 @@ export const budgetModel: Model<BudgetSetup, BudgetStep> = {
     const sites = new Sites(world, { sizes: [3, 1], settings: { a: setup.hasAcls ? WITHOUT_SUPER_USERS : SETTINGS } });
     sites.run(() => new BudgetRun(sites, setup, count).run(steps));
     if (world.violation === null) return;
-    const outlooks = sites.a.nodes.map(({ current }) => current?.broker?.services.space?.report.outlooks);
+    const outlooks = sites.a.nodes.map(({ current }) => current?.broker?.services.space?.report?.outlooks);
     throw new Error(`${world.violation.message}\n${JSON.stringify(outlooks)}`);
   },
 };

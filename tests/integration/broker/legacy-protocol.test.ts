@@ -12,7 +12,6 @@ import { OffsetFetch } from "../../../protocol/generated/legacy/offset-fetch.ts"
 import { Produce } from "../../../protocol/generated/legacy/produce.ts";
 import { offsetCommit } from "../../../src/broker/apis/08-offset-commit.ts";
 import { invokeAs } from "../../../src/broker/apis/handler/local-call.ts";
-import { RequestMetrics } from "../../../src/broker/apis/handler/request-metrics.ts";
 import type { Services } from "../../../src/broker/apis/handler/services.ts";
 import { SET_BYTES_MAX } from "../../../src/broker/apis/legacy/down-convert.ts";
 import { legacyOffsetCommit } from "../../../src/broker/apis/legacy/offsets.ts";
@@ -57,7 +56,7 @@ test("by default the versions are not advertised, and the log names the client a
 
 test("with the setting they are served, and counted in the request metrics", async () => {
   await start();
-  services.requestMetrics = new RequestMetrics();
+  services.requestMetrics.turnOn();
   expect(await oldestFetch()).toBe(0);
   await node.call(Produce, 1, produceRequest("t", messageSet(0, "snappy", ["a", "b"])));
   await node.call(Produce, 1, produceRequest("missing", messageSet(0, "none", ["c"])));

@@ -73,8 +73,20 @@ export class RequestMetrics {
   /** By Kafka's name for the API or kind of request. */
   readonly byName = new Map<string, ApiMetrics>();
   readonly #known = new Map<string, readonly ApiMetrics[]>();
+  #isOn: boolean;
 
-  begin(api: AnyApi, request: unknown, version: number, nowMs: number): RequestTimes {
+  /** Measuring costs time, so it begins when the metrics can be read: at startup, or at the first HTTP connection. */
+  constructor(isOn = true) {
+    this.#isOn = isOn;
+  }
+
+  turnOn(): void {
+    this.#isOn = true;
+  }
+
+  begin(api: AnyApi, request: unknown, version: number, arrival: { arrivedMs(): number }): RequestTimes | null {
+    if (!this.#isOn) return null;
+    const nowMs = arrival.arrivedMs();
     const { name } = api.message;
     if (name === "Fetch") {
       const kind = api.isFromNode?.(request, version) === true ? "FetchFollower" : "FetchConsumer";
@@ -86,6 +98,7 @@ export class RequestMetrics {
 
   /** Counts every error code in a response, including NONE. */
   countResponse({ message }: AnyApi, response: unknown, apiVersion: number): void {
+    if (!this.#isOn) return;
     const version = Math.max(apiVersion, message.versions[0]); // a removed version is served as the oldest one
     const { errors } = this.#of(message.name)[0] as ApiMetrics;
     for (const { versions, path } of errorPlaces.get(message.key) ?? []) {

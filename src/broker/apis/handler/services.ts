@@ -1,4 +1,4 @@
-/** The components of a node that handlers may call. `broker.ts` supplies them. */
+/** The components of a node that handlers may call. `src/node/broker.ts` builds this object once. */
 
 import type { Clock, Logger, Random, StartThread } from "../../../../base/ports.ts";
 import type { AddRaftVoterRequest, AddRaftVoterResponse } from "../../../../protocol/generated/add-raft-voter.ts";
@@ -104,6 +104,12 @@ export interface VoterServer {
   update(request: UpdateRaftVoterRequest): Promise<UpdateRaftVoterResponse>;
 }
 
+export interface Routing {
+  faults(): RoutingFaults;
+  /** Tries the way to every other broker now. Resolves when `faults` has the results, or after a short time. */
+  check(): Promise<void>;
+}
+
 export interface Services {
   /** This machine's clock. */
   readonly clock: Clock;
@@ -116,25 +122,25 @@ export interface Services {
   readonly nodeId: number;
   readonly clusterId: string;
   /** The APIs that this node serves: the registry, and those that a setting adds at startup. */
-  apis: readonly AnyApi[];
-  /** The open connections of the Kafka listeners. Set by the server. */
-  connections?: Iterable<ClientConnection>;
-  /** By the name of a Kafka listener. Set by the server. */
-  listenerCounts?: ReadonlyMap<string, ListenerCounts>;
-  /** On the HTTP listeners. Set by the server. */
-  failedLogins?: { readonly http: FailedLogins };
-  /** Set at the startup of a broker with `odradek.ldap.urls`. */
-  directory?: UserDirectory;
-  /** The memory of their unsent responses. Set by the server. */
-  output?: OutputBudget;
-  /** Set at startup with `odradek.telemetry.enable`. */
-  telemetry?: ClientTelemetry;
-  /** The versions that Kafka 4.0 removed, by API key. Set at startup with `odradek.legacy.protocol.enable`. */
-  legacyApis?: ReadonlyMap<number, AnyApi>;
-  /** Set at the startup of a broker. */
-  mirrors?: Mirrors;
-  /** Set at the startup of a broker. */
-  status?: ClusterStatus;
+  readonly apis: readonly AnyApi[];
+  /** The open connections of the Kafka listeners. */
+  readonly connections?: Iterable<ClientConnection>;
+  /** By the name of a Kafka listener. */
+  readonly listenerCounts?: ReadonlyMap<string, ListenerCounts>;
+  /** On the HTTP listeners. */
+  readonly failedLogins?: { readonly http: FailedLogins };
+  /** With `odradek.ldap.urls`. */
+  readonly directory?: UserDirectory | undefined;
+  /** The memory of the Kafka listeners' unsent responses. */
+  readonly output?: OutputBudget;
+  /** With `odradek.telemetry.enable`. */
+  readonly telemetry?: ClientTelemetry | undefined;
+  /** The versions that Kafka 4.0 removed, by API key. With `odradek.legacy.protocol.enable`. */
+  readonly legacyApis?: ReadonlyMap<number, AnyApi> | undefined;
+  /** On a broker. */
+  readonly mirrors?: Mirrors | undefined;
+  /** On a broker. */
+  readonly status?: ClusterStatus | undefined;
   /** Set only for the mirror coordinator's client: no other producer may write the state of mirrors. */
   readonly writesMirrorState?: boolean;
   /** Set only for the writer of the audit topic. */
@@ -186,14 +192,10 @@ export interface Services {
     NodeHealth,
     "directories" | "unreachable" | "staleUser" | "logsInAs" | "pins" | "coordinators" | "mayLackMetadata"
   >;
-  /** Set at the startup of a broker that routes connections by TLS server name. */
-  routing?: {
-    faults(): RoutingFaults;
-    /** Tries the way to every other broker now. Resolves when `faults` has the results, or after a short time. */
-    check(): Promise<void>;
-  };
-  /** Set once a broker serves. `report` is up to a minute old, and `describe` checks again. */
-  space?: { readonly report: SpaceReport; describe(): Promise<SpaceReport> };
+  /** On a broker that routes connections by TLS server name. */
+  readonly routing?: Routing | undefined;
+  /** Both are undefined until a broker serves. `report` is up to a minute old, and `describe` checks again. */
+  readonly space?: { readonly report: SpaceReport | undefined; describe(): Promise<SpaceReport> | undefined };
   readonly fetchSessions: FetchSessions;
   /** The share partitions that this node leads. */
   readonly sharePartitions: LedPartitions;
@@ -212,7 +214,7 @@ export interface Services {
   /** The schema registry, which is loaded when it is first used. */
   readonly schemas: SchemaAccess;
   readonly quotas: ClientQuotas;
-  /** Null until they can be read: from startup with a metrics listener, else from the first HTTP connection. */
-  requestMetrics: RequestMetrics | null;
+  /** Null for the node's own clients, whose requests do not count. */
+  readonly requestMetrics: RequestMetrics | null;
   readonly connectionRates: ConnectionRates;
 }

@@ -11,6 +11,7 @@ import type { Quotas } from "../../quota/limits.ts";
 import { quotaParts, quotasOf } from "../../quota/testing/quotas.ts";
 import type { LoginRules } from "../login.ts";
 import { Server } from "../server.ts";
+import { serverState } from "../server-state.ts";
 import { defaultServerSettings, type ServerSettings } from "../settings.ts";
 
 export interface Toy {
@@ -78,7 +79,8 @@ export async function toyServer({
   const lines: string[] = [];
   const log = (line: string) => void lines.push(line);
   const logger: Logger = { debug() {}, info: log, warn: log, error: log };
-  const services = quotaParts(quotas, clock) as unknown as Services;
+  const state = serverState(clock, logger, { ...defaultServerSettings, ...settings });
+  const services = { ...quotaParts(quotas, clock), ...state.shared } as unknown as Services;
   const server = new Server({
     clock,
     net,
@@ -86,6 +88,7 @@ export async function toyServer({
     logger,
     settings: { ...defaultServerSettings, ...settings },
     services,
+    state,
     apis,
   });
   const port = await server.listen({ name: "PLAINTEXT", kind: "broker", host: "127.0.0.1", port: 0, login });

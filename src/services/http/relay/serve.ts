@@ -1,5 +1,5 @@
 /** Passes a relayed request through the gateway's own routes and limits, as a connection that exists only in memory. */
-import type { CleanupStack } from "../../../../base/cleanup-stack.ts";
+import { deferOrRun } from "../../../../base/cleanup.ts";
 import type { Link } from "../../../../base/ports.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { RelayedRequest, RelayedResponse } from "../../../../protocol/own/messages/relay-http.ts";
@@ -16,12 +16,12 @@ const OWN_HEADERS = ["connection", "content-length", "date", "keep-alive"];
 
 export class RelayServer {
   readonly #parts: Omit<ListenerParts, "settings">;
-  readonly #cleanup: CleanupStack;
+  readonly #cleanup: AsyncDisposableStack;
   readonly #callers = new WeakMap<Link, RequestContext>();
   /** By service, Kafka listener and `ownsRegistry`. */
   readonly #servers = new Map<string, Promise<Accept>>();
 
-  constructor(parts: Omit<ListenerParts, "settings">, cleanup: CleanupStack) {
+  constructor(parts: Omit<ListenerParts, "settings">, cleanup: AsyncDisposableStack) {
     this.#parts = parts;
     this.#cleanup = cleanup;
   }
@@ -82,7 +82,7 @@ export class RelayServer {
         ? await (await import("../server/registry-app.ts")).createServer(parts)
         : await (await import("../server/rest-proxy-app.ts")).createServer(parts, this.#cleanup),
     );
-    this.#cleanup.defer(() => connections.destroy());
+    deferOrRun(this.#cleanup, () => connections.destroy());
     return connections.accept;
   }
 }

@@ -1,7 +1,6 @@
 /** Declares a route of api-types.ts with its JSON schemas, and the parts that the resources share. */
 
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import type { CleanupStack } from "../../../../base/cleanup-stack.ts";
 import { compareText } from "../../../../base/compare-text.ts";
 import { limits } from "../../../common/http/limits.ts";
 import type { OriginCheck } from "../../../common/http/origin.ts";
@@ -55,7 +54,7 @@ declare module "fastify" {
 export interface Gateway extends GatewayParts {
   readonly history: HistoryReader;
   /** Unwinds when the listener has closed. */
-  readonly cleanup: CleanupStack;
+  readonly cleanup: AsyncDisposableStack;
 }
 
 export type Resource = (app: FastifyInstance, gateway: Gateway) => Promise<void>;

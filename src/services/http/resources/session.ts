@@ -1,5 +1,6 @@
 /** /api/v1/session: who the caller is and what it may do, and the ending of the console's sessions. */
 
+import { deferOrRun } from "../../../../base/cleanup.ts";
 import { isGroup } from "../../../../protocol/principals.ts";
 import { badRequest } from "../../../common/http/errors.ts";
 import { name, oneOf } from "../requests/schemas.ts";
@@ -55,7 +56,7 @@ export const session: Resource = async (app, gateway) => {
   route(app, "DELETE /api/v1/session", leave, async ({ session: { services, caller }, request, reply }) => {
     if (!request.isSignedIn) throw badRequest("This request has no session of the console.");
     reply.header("set-cookie", app.authenticator.cookieRemovals);
-    if (stopping === undefined) gateway.cleanup.defer(() => stopping?.abort());
+    if (stopping === undefined) deferOrRun(gateway.cleanup, () => stopping?.abort());
     stopping ??= new AbortController();
     if (!(await signOut(services, caller.principal, stopping.signal))) reply.code(202);
     return null;

@@ -1,6 +1,8 @@
 /** REST Proxy v2: the routes of consumer instances. */
+
 import { randomUUID } from "node:crypto";
 import type { FastifyInstance, FastifyReply, FastifyRequest, HTTPMethods } from "fastify";
+import { deferOrRun } from "../../../../base/cleanup.ts";
 import { topicNameProblem } from "../../../broker/metadata/topic-names.ts";
 import type { Topics } from "../../../client/consumer/subscription.ts";
 import type { NextOffset } from "../../../client/requests/group-offsets.ts";
@@ -126,7 +128,7 @@ const actions: Readonly<Record<string, Action>> = {
 export function consumerRoutes(app: FastifyInstance, gateway: ProxyParts): void {
   let instances: Consumers | undefined;
   const consumers = (): Consumers => {
-    if (instances === undefined) gateway.cleanup.defer(() => instances?.close());
+    if (instances === undefined) deferOrRun(gateway.cleanup, () => instances?.close());
     instances ??= new Consumers(gateway.services.clock);
     return instances;
   };

@@ -1,7 +1,6 @@
 /** The gateway's application: its routes and their OpenAPI document. */
 
 import swagger, { type SwaggerTransform } from "@fastify/swagger";
-import type { CleanupStack } from "../../../../base/cleanup-stack.ts";
 import { version } from "../../../../package.json";
 import type { Accept } from "../../../common/http/connections.ts";
 import type { GatewayParts } from "../listener.ts";
@@ -11,7 +10,7 @@ import { registerRoutes } from "../resources/all.ts";
 import { createApp } from "./framework.ts";
 import { sendError } from "./send-error.ts";
 
-export async function createServer(parts: GatewayParts, cleanup: CleanupStack): Promise<Accept> {
+export async function createServer(parts: GatewayParts, cleanup: AsyncDisposableStack): Promise<Accept> {
   const { clock, config } = parts.services;
   await nextLoadingTurn(clock);
   const { app, accept } = createApp(parts, sendError);

@@ -1,6 +1,5 @@
 /** The application for requests that a container relays as Confluent's REST Proxy. */
 
-import type { CleanupStack } from "../../../../base/cleanup-stack.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Accept } from "../../../common/http/connections.ts";
 import { SCHEMAS_TOPIC } from "../../registry/records.ts";
@@ -9,7 +8,7 @@ import { restProxy } from "../resources/rest-proxy.ts";
 import { createApp } from "./framework.ts";
 import { sendError } from "./send-error.ts";
 
-export async function createServer(parts: ListenerParts, cleanup: CleanupStack): Promise<Accept> {
+export async function createServer(parts: ListenerParts, cleanup: AsyncDisposableStack): Promise<Accept> {
   const { app, accept } = createApp(parts, sendError);
   // Health checks of REST Proxy ask for this.
   app.get("/", async () => ({}));
