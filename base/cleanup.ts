@@ -13,7 +13,7 @@ export async function unwind(cleanup: AsyncDisposableStack): Promise<void> {
 
 /** For what a request creates on demand, perhaps during a shutdown. The stack then takes no more steps. */
 export function deferOrRun(cleanup: AsyncDisposableStack, release: () => void): void {
-  if (cleanup.disposed) queueMicrotask(release);
+  if (cleanup.disposed) void Promise.resolve().then(release);
   else cleanup.defer(release);
 }
 

@@ -1,7 +1,7 @@
 /**
  * Confluent's serializers can put a schema's id into a header, instead of before the key or value. The registry's serde
- * sees only bytes, so the header moves in front of those. It must not be passed on: readers would prefer it to the id of the
- * new bytes.
+ * sees only bytes, so the header moves in front of those. It must not be passed on: readers would prefer it to the id
+ * of the new bytes.
  */
 import { concat } from "./bytes.ts";
 import { hooksOf } from "./serde-hooks.ts";

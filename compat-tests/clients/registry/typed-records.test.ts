@@ -1,4 +1,4 @@
-/** Records of Confluent's Python serializers pass through typed topics and Streams, and Python reads the same values. */
+/** Records of Python's serializers pass through typed topics and Streams, and Python reads the same values. */
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -56,8 +56,8 @@ export interface Destination {
 }
 
 /**
- * For a value of another type than the destination's default: the versions that keep its type, the best first. There are
- * none if the application has asked for a conversion by the names of the fields, with a serde of another schema.
+ * For a value of another type than the destination's default: the versions that keep its type, the best first. There
+ * are none if the application has asked for a conversion by the names of the fields, with a serde of another schema.
  * @throws TypeError if the value would become another message of its own file
  */
 export function versionsKeepingType(origin: Origin, destination: Destination): SchemaVersion[] {
@@ -81,8 +81,8 @@ export function versionsKeepingType(origin: Origin, destination: Destination): S
 }
 
 /**
- * An object without an origin is written as the file's first message. That is wrong for a copy of another message that the
- * application has read. `read` has the names of those. @throws TypeError if the value may be either
+ * An object without an origin is written as the file's first message. That is wrong for a copy of another message that
+ * the application has read. `read` has the names of those. @throws TypeError if the value may be either
  */
 export function refuseAmbiguous(value: JsonValue, version: SchemaVersion, read: ReadonlySet<string>): void {
   for (const name of read) {

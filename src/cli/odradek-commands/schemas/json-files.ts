@@ -26,7 +26,7 @@ export class JsonFiles {
     this.#named = Map.groupBy(named, ({ text }) => idOf(text));
   }
 
-  /** In the texts, each `$ref` to a file has that file's URL, which is also its name as a dependency. @throws SchemaError */
+  /** In the texts, each `$ref` to a file has its URL, which is also its name as a dependency. @throws SchemaError */
   linked(root: JsonFile): { text: string; dependencies: Dependency[] } {
     const files = new Map<string, JsonFile>();
     const byId = new Map<string, JsonFile>();

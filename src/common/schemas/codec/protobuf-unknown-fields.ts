@@ -1,6 +1,6 @@
 /**
- * The fields of decoded messages that their schema lacks. A record has some if its producer has passed on a message of a
- * later version. They are kept beside the object, because their numbers would mean something else in a copy that is
+ * The fields of decoded messages that their schema lacks. A record has some if its producer has passed on a message of
+ * a later version. They are kept beside the object, because their numbers would mean something else in a copy that is
  * written as another message.
  */
 
