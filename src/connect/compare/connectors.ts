@@ -2,6 +2,7 @@
 import { ConfigError } from "../api/errors.ts";
 import type { ConnectRecord, SinkRecord, SourceRecord } from "../api/records.ts";
 import type { RawConfig } from "../api/settings.ts";
+import type { ConnectorOffset } from "../herder/herder.ts";
 import { Plugins } from "../plugins/plugins.ts";
 import { parseSettings } from "../settings/parse-settings.ts";
 import { commonSettings, sinkSettings } from "../worker/config/common-settings.ts";
@@ -21,12 +22,24 @@ export interface Pipeline {
 
 const plugins = new Plugins();
 
-/** With `givesWay`, a scan of a database ends when another session waits for its lock. @throws ConfigError */
-export async function openSource(raw: RawConfig, warn: (message: string) => void, givesWay = false): Promise<Source> {
+/**
+ * With `givesWay`, a scan of a database ends when another session waits for its lock. `offsets` are the connector's,
+ * and say which renamed columns keep their masks. @throws ConfigError
+ */
+export async function openSource(
+  raw: RawConfig,
+  warn: (message: string) => void,
+  givesWay = false,
+  offsets: readonly ConnectorOffset[] = [],
+): Promise<Source> {
+  const prefix = raw["topic.prefix"] ?? raw["database.server.name"];
+  const offset = offsets.find(({ partition }) => partition.server === prefix)?.offset ?? {};
   const { className } = await plugins.connectorOf(raw);
   const database = /^io\.debezium\.connector\.(postgresql|mysql|mariadb)\./.exec(className)?.[1];
-  if (database === "postgresql") return (await import("./postgres-source.ts")).openPostgresSource(raw, warn, givesWay);
-  if (database !== undefined) return (await import("./mysql-source.ts")).openMysqlSource(database, raw, warn, givesWay);
+  if (database === "postgresql")
+    return (await import("./postgres-source.ts")).openPostgresSource(raw, warn, givesWay, offset);
+  if (database !== undefined)
+    return (await import("./mysql-source.ts")).openMysqlSource(database, raw, warn, givesWay, offset);
   throw new ConfigError("connector.class", `The source must be for PostgreSQL, MySQL or MariaDB, but is ${className}.`);
 }
 

@@ -1,7 +1,9 @@
 /** Reads a MySQL or MariaDB source's tables as its snapshot does. It needs no binlog, and blocks no writer. */
 import type { SourceTaskContext } from "../api/connector.ts";
+import type { SourceMap } from "../api/records.ts";
 import type { RawConfig } from "../api/settings.ts";
 import { topicOf } from "../connectors/change-capture/names.ts";
+import { parseReadings } from "../connectors/change-capture/reading-state.ts";
 import { qualifiedName, type TableName } from "../connectors/change-capture/table-filter.ts";
 import { quoteTable } from "../connectors/mysql/connection.ts";
 import { capturedTables } from "../connectors/mysql-source/catalog.ts";
@@ -22,6 +24,7 @@ export async function openMysqlSource(
   written: RawConfig,
   warn: (message: string) => void,
   givesWay: boolean,
+  offset: SourceMap,
 ): Promise<Source> {
   const { config, raw } = currentSettings(written);
   validateSettings(config, raw);
@@ -34,9 +37,11 @@ export async function openMysqlSource(
   try {
     const withoutBinlog = { ...config, "snapshot.mode": "initial_only" };
     const plain = await openSession(connector, withoutBinlog, context, closing.signal, hasDebeziumTypes);
+    const { hidden } = plain.events.hooks;
+    hidden.restore(parseReadings(offset).hidden);
     const session: typeof plain = {
       ...plain,
-      tableEvents: (table) => keepingRows(plain.tableEvents(table), config, raw),
+      tableEvents: (table) => keepingRows(plain.tableEvents(table), config, hidden),
     };
     const history = new SchemaHistory(session, null, null);
     const tableOf = (name: TableName): SourceTable => ({

@@ -149,7 +149,7 @@ export class PeriodicComparison {
     let checks: readonly TableCheck[] = [];
     try {
       if (!copy.upserts) throw new Error("The sink does not upsert by the record's key, so its tables are no copies.");
-      source = await openSource(raw, () => {}, true);
+      source = await openSource(raw, () => {}, true, await herder.offsets(config[COMPARE_SOURCE]));
       ({ checks } = await checksOf({
         tables: source.tables,
         pipeline,

@@ -1,12 +1,14 @@
 /** Reads a PostgreSQL source's tables as its snapshot does. It needs no slot, and changes nothing. */
 
 import type { Client } from "pg";
+import type { SourceMap } from "../api/records.ts";
 import type { RawConfig } from "../api/settings.ts";
 import { topicOf } from "../connectors/change-capture/names.ts";
+import { parseReadings } from "../connectors/change-capture/reading-state.ts";
 import { qualifiedName } from "../connectors/change-capture/table-filter.ts";
 import { destroy } from "../connectors/postgres/connection.ts";
 import { Database, queryOn } from "../connectors/postgres-source/database.ts";
-import { loadTable, loadTypes } from "../connectors/postgres-source/events/catalog.ts";
+import { loadTypes } from "../connectors/postgres-source/events/catalog.ts";
 import { createEvents } from "../connectors/postgres-source/events/events.ts";
 import { type CapturedTable, capturedTables } from "../connectors/postgres-source/publication.ts";
 import {
@@ -15,7 +17,7 @@ import {
   tableFilterOf,
   validateSettings,
 } from "../connectors/postgres-source/settings.ts";
-import { fromClause, readSnapshot } from "../connectors/postgres-source/snapshot.ts";
+import { fromClause, loadForReading, readSnapshot } from "../connectors/postgres-source/snapshot.ts";
 import { givingWayInPostgres } from "./giving-way.ts";
 import type { Source, SourceTable } from "./sides.ts";
 import { keepingRows, sampleOf } from "./stored-values.ts";
@@ -26,6 +28,7 @@ export async function openPostgresSource(
   written: RawConfig,
   warn: (message: string) => void,
   givesWay: boolean,
+  offset: SourceMap,
 ): Promise<Source> {
   const { config, raw } = currentSettings(written);
   validateSettings(config, raw);
@@ -33,16 +36,17 @@ export async function openPostgresSource(
   const options = { ...connectionOptions(config), signal: closing.signal };
   const database = new Database(options, config["database.query.timeout.ms"]);
   const plain = createEvents(config, raw, { database: config["database.dbname"], sourcePartition: {}, warn });
+  plain.hooks.hidden.restore(parseReadings(offset).hidden);
   const events: typeof plain = {
     ...plain,
-    table: (table, types) => keepingRows(plain.table(table, types), config, raw),
+    table: (table, types) => keepingRows(plain.table(table, types), config, plain.hooks.hidden),
   };
 
   const tableOf = (captured: CapturedTable): SourceTable => ({
     name: qualifiedName(captured),
     topic: topicOf(captured, config),
     async sample() {
-      const table = await loadTable(database.query, captured.oid);
+      const table = await loadForReading(database.query, captured, config, events);
       return table === null ? [] : sampleOf(events.table(table, await loadTypes(database.query, table)), POSITION);
     },
     async *records() {

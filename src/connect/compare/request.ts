@@ -1,6 +1,7 @@
 /** One comparison that a user has asked for, in `odradek compare` itself or in a worker on its behalf. */
 import { ConfigError } from "../api/errors.ts";
 import type { RawConfig } from "../api/settings.ts";
+import type { ConnectorOffset } from "../herder/herder.ts";
 import { compare, type Result } from "./compare.ts";
 import { openCopy, openSource, pipelineOf } from "./connectors.ts";
 import type { Copy, Source } from "./sides.ts";
@@ -29,12 +30,13 @@ export async function compareConnectors(
   sinkConfig: RawConfig,
   { topics, ignoredColumns, waitMs, differencesMax }: ComparisonRequest,
   { progress, warn, pace }: ComparisonObserver,
+  sourceOffsets: readonly ConnectorOffset[] = [],
 ): Promise<Result> {
   const pipeline = await pipelineOf(sourceConfig, sinkConfig);
   const copy: Copy = await openCopy(sinkConfig);
   let source: Source | undefined;
   try {
-    source = await openSource(sourceConfig, warn);
+    source = await openSource(sourceConfig, warn, false, sourceOffsets);
     const { tables } = source;
     const unknown = topics.find((topic) => !tables.some((table) => table.topic === topic));
     if (unknown !== undefined)

@@ -5,12 +5,9 @@
 import { DataError } from "../api/errors.ts";
 import type { SourceRecord } from "../api/records.ts";
 import type { Struct } from "../api/schema.ts";
-import type { RawConfig } from "../api/settings.ts";
-import { columnRules } from "../connectors/change-capture/column-rules.ts";
-import { nameFilter } from "../connectors/change-capture/patterns.ts";
+import type { HiddenColumns } from "../connectors/change-capture/hidden-columns.ts";
 import type { RecordConfig } from "../connectors/change-capture/record-settings.ts";
 import { unsupportedType } from "../connectors/change-capture/row-format.ts";
-import { qualifiedName } from "../connectors/change-capture/table-filter.ts";
 import type { ColumnDescription, Position, Row, TableEvents } from "../connectors/change-capture/tables.ts";
 import type { NamedValue } from "../connectors/sink-support/values.ts";
 import { adjustName } from "../values/avro-names.ts";
@@ -91,12 +88,11 @@ export const storedRowOf = (record: SourceRecord): StoredRow => storedRows.get(r
 export function keepingRows<P extends Position>(
   events: TableEvents<P>,
   config: RecordConfig,
-  raw: RawConfig,
+  hidden: HiddenColumns,
 ): TableEvents<P> {
-  const [{ description }, isIncluded, read] = [events, nameFilter(config, "column"), events.read.bind(events)];
-  const rules = columnRules(config, raw);
+  const [{ description }, read] = [events, events.read.bind(events)];
   const isMasked = (column: ColumnDescription): boolean => {
-    const change = rules.find((rule) => rule.matches(description, column))?.change(column);
+    const change = hidden.ruleOf(description, column)?.change(column);
     return change?.map !== undefined && /^(string|bytes)$/.test((change.column ?? column).type?.schema.type ?? "");
   };
   const columns: Columns = new Map(
@@ -108,7 +104,7 @@ export function keepingRows<P extends Position>(
             { column, at, isMasked: isMasked(column) },
           ] as const,
       )
-      .filter(([, { column }]) => isIncluded(`${qualifiedName(description)}.${column.name}`)),
+      .filter(([, { column }]) => hidden.includes(description, column.name)),
   );
   events.read = (out, row, position) => {
     read(out, row, position);

@@ -7,12 +7,15 @@ import * as v from "valibot";
 import { messageOf } from "../../../base/message-of.ts";
 import type { RawConfig } from "../api/settings.ts";
 import type { Result } from "../compare/compare.ts";
+import type { ComparisonObserver } from "../compare/request.ts";
 import { Postponed } from "../compare/sides.ts";
+import type { Herder } from "../herder/herder.ts";
 import type { Redact } from "../worker/config/config-reader.ts";
 import { endsWithin } from "../worker/running-task.ts";
 import { ok, RestError, type Routes } from "./routes.ts";
 
 export interface ComparisonRouteParts {
+  readonly herder: Pick<Herder, "offsets">;
   /** As the connector's tasks get it. Rejects if it is invalid, as for a path that the connector may not use. */
   resolvedConfig(connector: string): Promise<{ readonly raw: RawConfig; readonly redact: Redact }>;
 }
@@ -46,19 +49,20 @@ const bodySchema = v.object({
   differencesMax: v.optional(count, 10),
 });
 
-export function comparisonRoutes({ resolvedConfig }: ComparisonRouteParts): Routes {
+export function comparisonRoutes({ herder, resolvedConfig }: ComparisonRouteParts): Routes {
   const jobs = new Map<string, Job>();
   return {
     "POST /connectors/*/comparisons": async ({ params: [name], body }) => {
       const { success, output: request, issues } = v.safeParse(bodySchema, await body());
       if (!success) throw new RestError(400, `The request's ${v.getDotPath(issues[0]) ?? "body"} is invalid.`);
       const [source, sink] = [await resolvedConfig(request.source), await resolvedConfig(name)];
+      const offsets = await herder.offsets(request.source);
       const { compareConnectors } = await import("../compare/request.ts");
       if (jobs.size >= JOBS_MAX) throw new RestError(409, `The worker runs ${JOBS_MAX} comparisons already.`);
       const id = crypto.randomUUID();
       const redact: Redact = (text) => source.redact(sink.redact(text));
       const state: ComparisonState = { progress: "", warnings: [] };
-      const ended = compareConnectors(source.raw, sink.raw, request, {
+      const observer: ComparisonObserver = {
         progress(status) {
           state.progress = status;
         },
@@ -70,7 +74,8 @@ export function comparisonRoutes({ resolvedConfig }: ComparisonRouteParts): Rout
           await nextTurn();
           if (!jobs.has(id)) throw new Postponed("its caller has gone");
         },
-      }).then(
+      };
+      const ended = compareConnectors(source.raw, sink.raw, request, observer, offsets).then(
         (result) => {
           const tables = result.tables.map((each) => ({ ...each, error: each.error && redact(each.error) }));
           state.result = { ...result, tables };

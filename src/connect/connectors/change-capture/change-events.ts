@@ -2,6 +2,7 @@
 
 import type { ConnectRecord, Header, SourceMap, SourceRecord } from "../../api/records.ts";
 import type { RawConfig } from "../../api/settings.ts";
+import { HiddenColumns } from "./hidden-columns.ts";
 import type { TableHooks } from "./reading-marks.ts";
 import type { RecordConfig } from "./record-settings.ts";
 import { RowFormats } from "./row-format.ts";
@@ -22,7 +23,7 @@ function contextHeaders(prefix: string, connectorName: string): Header[] {
 
 export class ChangeEvents<P extends Position> {
   readonly transactions: Transactions<P> | null;
-  readonly hooks: TableHooks = { marks: new Map(), onLoss() {} };
+  readonly hooks: TableHooks;
   readonly #shared: Shared<P>;
 
   /** `raw` has the settings whose names hold values, such as `column.mask.with.8.chars`. @throws ConfigError */
@@ -35,6 +36,8 @@ export class ChangeEvents<P extends Position> {
     const { "topic.prefix": name, "topic.delimiter": delimiter } = config;
     const topic = name + delimiter + config["topic.transaction"];
     this.transactions = config["provide.transaction.metadata"] ? new Transactions(topic, source.transactionId) : null;
+    const warn = (message: string): void => context.warn(message);
+    this.hooks = { marks: new Map(), hidden: new HiddenColumns(config, raw, warn), onLoss() {} };
     this.#shared = {
       config,
       source,
@@ -46,7 +49,7 @@ export class ChangeEvents<P extends Position> {
         raw["value.converter"] !== undefined &&
         raw["value.converter.replace.null.with.default"]?.trim().toLowerCase() === "false",
       withNulls: new Set(),
-      formats: new RowFormats(config, raw, (message) => context.warn(message)),
+      formats: new RowFormats(config, this.hooks.hidden, warn),
     };
   }
 

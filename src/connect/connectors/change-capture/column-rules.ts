@@ -3,10 +3,9 @@ import { createHash } from "node:crypto";
 import { ConfigError } from "../../api/errors.ts";
 import type { Value } from "../../api/schema.ts";
 import type { RawConfig } from "../../api/settings.ts";
-import { anyPattern } from "./patterns.ts";
+import { anyPattern, type NameTest } from "./patterns.ts";
 import type { RecordConfig } from "./record-settings.ts";
-import { qualifiedName } from "./table-filter.ts";
-import type { ColumnDescription, TableDescription } from "./tables.ts";
+import type { ColumnDescription } from "./tables.ts";
 import { plain, textual } from "./types/field-type.ts";
 
 export interface ColumnChange {
@@ -22,11 +21,13 @@ type Change = (column: ColumnDescription) => ColumnChange;
 /** The first rule that matches a column applies. */
 export interface ColumnRule {
   readonly setting: string;
-  matches(table: RuledTable, column: Pick<ColumnDescription, "name"> & { readonly typeName?: string }): boolean;
+  /** What follows the table's name in the text that `test` takes. */
+  readonly part: keyof RuledColumn;
+  readonly test: NameTest;
   readonly change: Change;
 }
 
-export type RuledTable = Pick<TableDescription, "schema" | "name" | "ancestors">;
+export type RuledColumn = Pick<ColumnDescription, "name"> & { readonly typeName?: string };
 
 const LENGTH_MAX = 1 << 20;
 const HASHES = new Map(
@@ -112,26 +113,10 @@ function changeOf(setting: string, shown: string): Change {
 
 export const isMask = (setting: string): boolean => setting.startsWith("column.mask");
 
-/** A partition has the rows of its partitioned table, and so its masks. */
-function rule(setting: string, patterns: string, change: Change, part: "name" | "typeName" = "name"): ColumnRule {
-  const test = anyPattern(setting, patterns);
-  const matches: ColumnRule["matches"] = (table, column) =>
-    [table, ...(isMask(setting) ? (table.ancestors ?? []) : [])].some((each) =>
-      test(`${qualifiedName(each)}.${column[part]}`),
-    );
-  return { setting, matches, change };
-}
+export const hidesValues = (setting: string): boolean => isMask(setting) || setting.startsWith("column.truncate");
 
-/** Rows with one mask would have one key, and a hash is cut to its column's length. So a key is never masked. */
-export function refuseMaskedKey(rules: readonly ColumnRule[], table: RuledTable, key: readonly string[]): void {
-  for (const name of key) {
-    const mask = rules.find((each) => isMask(each.setting) && each.matches(table, { name }));
-    if (mask === undefined) continue;
-    throw new Error(
-      `${mask.setting} matches ${qualifiedName(table)}.${name}, which is in the records' key and cannot be masked there. ` +
-        "Choose another key with message.key.columns, exclude the table, or take the column out of the mask",
-    );
-  }
+function rule(setting: string, patterns: string, change: Change, part: keyof RuledColumn = "name"): ColumnRule {
+  return { setting, part, test: anyPattern(setting, patterns), change };
 }
 
 function sourceTypeParameters({ name, typeName, length, scale }: ColumnDescription): Record<string, string> {

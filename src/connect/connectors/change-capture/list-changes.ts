@@ -1,8 +1,7 @@
 /** Finds the tables and columns that have joined or left the connector's include and exclude lists. */
 import type { ChunkSource } from "./incremental-snapshots.ts";
-import { nameFilter } from "./patterns.ts";
 import type { RecordConfig } from "./record-settings.ts";
-import { idOf, qualifiedName, type TableName } from "./table-filter.ts";
+import { idOf, type TableName } from "./table-filter.ts";
 import { listsOf, type TableStates } from "./table-states.ts";
 import type { Position } from "./tables.ts";
 
@@ -21,7 +20,8 @@ export async function followLists<P extends Position>(
   if (!Bun.deepEquals(lists, states.common.lists)) {
     const earlier = { ...emptied, ...states.common.lists };
     const left = new Map((await chunks.tables(earlier)).map((table) => [idOf(table), table]));
-    const [hadColumn, hasColumn] = [nameFilter({ ...config, ...earlier }, "column"), nameFilter(config, "column")];
+    const { hidden } = states;
+    const earlierConfig = { ...config, ...earlier };
     const columnsDiffer = Object.keys(earlier).some(
       (name) => name.startsWith("column") && earlier[name] !== lists[name],
     );
@@ -33,8 +33,7 @@ export async function followLists<P extends Position>(
         if (!isNew || !covered.has(idOf(table))) states.changed(table, "it has joined the captured tables", isNew);
       } else if (columnsDiffer) {
         const columns = (await chunks.describe(table))?.description.columns ?? [];
-        const names = columns.map(({ name }) => `${qualifiedName(table)}.${name}`);
-        if (names.some((name) => hadColumn(name) !== hasColumn(name)))
+        if (columns.some(({ name }) => hidden.includes(table, name, earlierConfig) !== hidden.includes(table, name)))
           states.changed(table, "other columns of it are captured now");
       }
     }

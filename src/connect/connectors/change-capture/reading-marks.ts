@@ -2,12 +2,15 @@
 import type { Header, SourceRecord } from "../../api/records.ts";
 import type { Schema, Struct, Value } from "../../api/schema.ts";
 import { READING_HEADER, readingHeader, readingOf } from "../sink-support/readings.ts";
+import type { HiddenColumns } from "./hidden-columns.ts";
 import type { TableName } from "./table-filter.ts";
 
 /** What connects the builder of records with `TableStates`. */
 export interface TableHooks {
   /** By topic: the headers that the builder adds. */
   readonly marks: Map<string, readonly Header[]>;
+  /** `TableStates` restores its state from the offset, and stores it there. */
+  readonly hidden: HiddenColumns;
   /** The builder calls it for a row whose record lacks information. */
   onLoss(table: TableName, loss: string): void;
 }

@@ -3,6 +3,7 @@
 import * as v from "valibot";
 import type { SourceMap } from "../../api/records.ts";
 import { packed, unpacked } from "../../values/packed-json.ts";
+import { hiddenStateSchema } from "./hidden-columns.ts";
 
 export const READINGS = "odradek_readings";
 
@@ -55,6 +56,8 @@ const stateSchema = v.object({
   lostPosition: v.optional(v.string()),
   /** Of the last `DeliveryFault` that the states reflect. */
   faultId: v.optional(v.number()),
+  /** What the masks and exclusions have matched. Releases up to 1.0.0-rc.3 did not store it. */
+  hidden: v.optional(hiddenStateSchema),
 });
 
 export type TableReading = v.InferOutput<typeof tableSchema>;

@@ -1,11 +1,12 @@
 /** Compiles a table into the schemas of its keys and rows, and the functions that build them. */
 import { DataError } from "../../api/errors.ts";
 import type { Field, Schema, Struct, Value } from "../../api/schema.ts";
-import type { RawConfig } from "../../api/settings.ts";
 import { adjustName } from "../../values/avro-names.ts";
-import { type ColumnChange, type ColumnRule, columnRules, type RuledTable, refuseMaskedKey } from "./column-rules.ts";
-import { keyPatterns, type NameTest, nameFilter } from "./patterns.ts";
+import { type ColumnChange, isMask } from "./column-rules.ts";
+import type { HiddenColumns } from "./hidden-columns.ts";
+import { keyPatterns } from "./patterns.ts";
 import type { RecordConfig } from "./record-settings.ts";
+import type { TableName } from "./table-filter.ts";
 import type { ColumnDescription, Row, TableDescription } from "./tables.ts";
 import { asText, type FieldType } from "./types/field-type.ts";
 
@@ -121,24 +122,22 @@ export class RowFormat {
 export class RowFormats {
   private readonly config: RecordConfig;
   private readonly log: (message: string) => void;
-  private readonly isIncluded: NameTest;
+  private readonly hidden: HiddenColumns;
   private readonly keyPatterns: readonly RegExp[];
-  private readonly rules: readonly ColumnRule[];
   private readonly warnings = new Set<string>();
 
-  constructor(config: RecordConfig, raw: RawConfig, warn: (message: string) => void) {
+  constructor(config: RecordConfig, hidden: HiddenColumns, warn: (message: string) => void) {
     this.config = config;
     this.log = warn;
-    this.isIncluded = nameFilter(config, "column");
+    this.hidden = hidden;
     this.keyPatterns = keyPatterns(config["message.key.columns"]);
-    this.rules = columnRules(config, raw);
   }
 
   value(table: TableDescription): RowFormat {
-    const columns = table.columns.filter((column) => this.isIncluded(fullName(table, column.name)));
+    const columns = table.columns.filter((column) => !column.isWithheld && this.hidden.includes(table, column.name));
     const fields = columns.flatMap((column) => {
       const warn = (message: string): void => this.warn(`Column ${fullName(table, column.name)} ${message}`);
-      const change = this.rules.find((rule) => rule.matches(table, column))?.change(column);
+      const change = this.hidden.ruleOf(table, column)?.change(column);
       const field = this.field(table, column, change);
       if (field === null) warn(`is left out: its type ${column.typeName} is not supported`);
       else if (column.warning !== undefined) warn(column.warning);
@@ -150,10 +149,18 @@ export class RowFormats {
   }
 
   /** The columns of the records' key, given the table's own `key`. Throws if a mask matches one of them. */
-  keyNames(table: RuledTable, columns: readonly string[], key: readonly string[]): string[] {
+  keyNames(table: TableName, columns: readonly string[], key: readonly string[]): string[] {
     const custom = this.keyPatterns.flatMap((pattern) => columns.filter((name) => pattern.test(fullName(table, name))));
     const names = [...new Set(custom.length > 0 ? custom : key)];
-    refuseMaskedKey(this.rules, table, names);
+    for (const name of names) {
+      // Rows with one mask would have one key, and a hash is cut to its column's length.
+      const { setting = "" } = this.hidden.ruleOf(table, { name }) ?? {};
+      if (!isMask(setting)) continue;
+      throw new Error(
+        `${setting} matches ${fullName(table, name)}, which is in the records' key and cannot be masked there. ` +
+          "Choose another key with message.key.columns, exclude the table, or take the column out of the mask",
+      );
+    }
     return names;
   }
 
@@ -247,4 +254,4 @@ function remedyOf(part: "key" | "value", { optional }: Schema): string {
   return `To go on without the value, leave the column out with column.exclude.list or column.include.list${asNull}`;
 }
 
-const fullName = (table: RuledTable, column: string): string => `${table.schema}.${table.name}.${column}`;
+const fullName = (table: TableName, column: string): string => `${table.schema}.${table.name}.${column}`;

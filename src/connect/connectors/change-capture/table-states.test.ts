@@ -2,6 +2,7 @@ import { expect, test } from "bun:test";
 import { parseSettings } from "../../settings/parse-settings.ts";
 import { beginsReading, readingHeader, readingOf } from "../sink-support/readings.ts";
 import { CAPTURE_SETTINGS } from "./capture-settings.ts";
+import { HiddenColumns } from "./hidden-columns.ts";
 import { agreesWith } from "./reading-state.ts";
 import { RECORD_SETTINGS } from "./record-settings.ts";
 import { TableStates } from "./table-states.ts";
@@ -18,7 +19,12 @@ function open(offset = {}, mode = "warn") {
   };
   const context = { rawConfig, log() {}, setMetric() {}, setWarning() {}, setTables };
   const states = new TableStates(
-    { config, context, warnings: new Warnings(context), hooks: { marks: new Map() } },
+    {
+      config,
+      context,
+      warnings: new Warnings(context),
+      hooks: { marks: new Map(), hidden: new HiddenColumns(config, rawConfig, () => {}) },
+    },
     offset,
   );
   return {

@@ -17,6 +17,7 @@ import {
 } from "../sink-support/readings.ts";
 import { incompleteWarning, rereadRemedy } from "../sink-support/table-states.ts";
 import type { CaptureConfig } from "./capture-settings.ts";
+import type { HiddenColumns } from "./hidden-columns.ts";
 import { topicOf } from "./names.ts";
 import { emptyValue, schemaJson, type TableHooks } from "./reading-marks.ts";
 import {
@@ -87,7 +88,7 @@ export class TableStates {
   #text: string | null = null;
 
   constructor(parts: StateParts, offset: SourceMap) {
-    const { tables, ...common } = parseReadings(offset);
+    const { tables, hidden, ...common } = parseReadings(offset);
     this.#parts = parts;
     this.#rereads = rereadTest(parts.context.rawConfig);
     this.#isIgnoring = parts.config[REREAD_MODE] === "ignore";
@@ -96,6 +97,10 @@ export class TableStates {
     this.#common = { lists: listsOf(parts.config), ...common };
     this.marksRecords = parts.config["skipped.operations"].every((operation) => !/^[cud]$/.test(operation));
     parts.hooks.marks.clear();
+    parts.hooks.hidden.restore(hidden);
+    parts.hooks.hidden.onChange = () => {
+      this.#text = null;
+    };
     parts.hooks.onLoss = (table, loss) => this.lost(table, loss);
     const ignored = this.#isIgnoring ? { missed: undefined, loss: undefined, isExcluded: undefined } : {};
     for (const entry of tables) this.update(entry, ignored);
@@ -113,6 +118,10 @@ export class TableStates {
   /** Whether the rows that are being read get `REPEAT_HEADER`. */
   repeats({ work, isUnasked }: TableReading): boolean {
     return work === "sample" ? this.#isDefaultMode : isUnasked === true;
+  }
+
+  get hidden(): HiddenColumns {
+    return this.#parts.hooks.hidden;
   }
 
   get entries(): TableReading[] {
@@ -345,7 +354,7 @@ export class TableStates {
     context.setTables?.(states);
     context.setMetric("RereadTables", tables.filter(({ work }) => work !== undefined).length);
     warnings.warn("tables", incompleteWarning(states));
-    return encodeReadings({ tables, ...this.#common });
+    return encodeReadings({ tables, ...this.#common, hidden: this.hidden.state });
   }
 
   /** Null for a complete table. */

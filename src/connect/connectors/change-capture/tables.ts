@@ -25,6 +25,8 @@ export interface ColumnDescription {
   readonly ifUnavailable?: Value | undefined;
   /** The same, if the column is written as a string. */
   readonly textIfUnavailable?: string;
+  /** It may be a hidden column under another name, so the records' values leave it out. */
+  readonly isWithheld?: boolean | undefined;
   /** Follows the column's name in a warning. */
   readonly warning?: string | undefined;
 }
@@ -33,8 +35,6 @@ export interface TableDescription extends TableName {
   readonly columns: readonly ColumnDescription[];
   /** The columns of the primary key or, without one, of the first unique index. */
   readonly keyColumns: readonly string[];
-  /** The partitioned tables above it. */
-  readonly ancestors?: readonly TableName[] | undefined;
 }
 
 /** The value of `source.snapshot`. */

@@ -15,10 +15,11 @@ import { Warnings } from "../change-capture/warnings.ts";
 import { errorNumber, isReadOnly, isTransient } from "../mysql/connection.ts";
 import { isValidGtids } from "./binlog/gtids.ts";
 import { BINLOG_ERROR, BinlogStream } from "./binlog/stream.ts";
-import { type Cascade, Cascades } from "./cascades.ts";
+import { Cascades, logsCascades } from "./cascades.ts";
 import { binlogFiles, binlogStatus, capturedTables, LEGACY_POSITIONS } from "./catalog.ts";
 import { ChangeReader } from "./change-reader.ts";
 import { chunkSource, waitingCommits } from "./chunks.ts";
+import { followColumns, seeCatalog, seeDefinitions } from "./column-lineage.ts";
 import {
   beforeFirstChange,
   EXACT_POSITIONS,
@@ -52,6 +53,7 @@ export class Capture {
   #offset: SourceMap | null = null;
   /** What is left of an offset whose position was lost, until the next batch. */
   #carried: SourceMap = {};
+  #lostDefinitions: string | null = null;
   #isSnapshotDue = false;
 
   /** `connector` is mysql or mariadb. */
@@ -106,6 +108,7 @@ export class Capture {
       const reason = error instanceof PositionLostError ? error.summary : error.message;
       this.#context.log("warn", `${reason}. A new snapshot follows`);
       this.#carried = afterLostPosition(this.#offset ?? this.#carried, reason);
+      this.#lostDefinitions = this.#offset ? parseOffset(this.#offset).definitions : this.#lostDefinitions;
       [this.#offset, this.#isSnapshotDue] = [null, true];
     } else if (error instanceof UnknownDefinitionError) {
       throw new Error(
@@ -130,11 +133,12 @@ export class Capture {
     return new TableStates({ config, context, warnings: this.warnings, hooks: events.hooks }, offset);
   }
 
-  async #check(session: Session, states: TableStates): Promise<readonly Cascade[]> {
+  async #check(session: Session, states: TableStates, following?: Cascades): Promise<void> {
     const { tables, spots, cascades, warnings } = await checkBlindSpots(session, (table) => states.rereads(table));
     states.setBlindSpots(tables, spots);
     this.warnings.warn("server", warnings.join(". ") || null);
-    return cascades;
+    const { connection, server } = session;
+    following?.set(cascades, logsCascades(server) ? null : await binlogStatus(connection, server));
   }
 
   /** An offset does not show whether an earlier restart was inside a transaction, so every table may lack rows. */
@@ -177,6 +181,12 @@ export class Capture {
     const start = isKept ? earlier : point;
     const history = new SchemaHistory(session, states, start.definitions);
     if (streams) await history.prepare(start);
+    // The snapshot has the tables as they are now, before the stream has read the migrations that have led there.
+    const { hidden } = states;
+    const earlierTables = new SchemaHistory(session, null, earlier?.definitions ?? this.#lostDefinitions);
+    seeDefinitions(hidden, earlierTables);
+    if (isKept && hidden.hasRules) followColumns(hidden, await history.changesBetween(start, point));
+    await seeCatalog(hidden, session.connection, earlierTables);
     this.#context.log("info", `Taking a snapshot of ${tables.length} tables at ${point.file}:${point.pos}`);
     const { hasDebeziumTypes } = session;
     const from = { ...start, definitions: history.text, hasDebeziumTypes };
@@ -215,7 +225,7 @@ export class Capture {
     const [config, context, warnings] = [this.#config, this.#context, this.warnings];
     const states = this.#statesAt(session, offset);
     const cascades = new Cascades(states);
-    cascades.set(await this.#check(session, states));
+    await this.#check(session, states, cascades);
     const point = await this.#resumePoint(session, offset);
     // The changes of a compressed or an XA transaction share one position, and only the captured ones are numbered.
     const isRenumbered = point.partial !== null && !Bun.deepEquals(states.common.lists, listsOf(config));
@@ -260,7 +270,7 @@ export class Capture {
         for await (const followed of snapshots.follow(batch)) yield* rereads.follow(followed);
       cascades.follow(performance.now());
       if (reader.schemaChanges > checkedChanges && Date.now() >= checkAt) {
-        cascades.set(await this.#check(session, states));
+        await this.#check(session, states, cascades);
         [checkAt, checkedChanges] = [Date.now() + CHECK_INTERVAL_MS, reader.schemaChanges];
       }
       if (heartbeatMs === Infinity || Date.now() < heartbeatAt) continue;

@@ -23,6 +23,7 @@ function open(keys) {
   const state = { readings: 0 };
   const cascades = new Cascades({
     get: () => state,
+    rereads: () => true,
     update: (_, changes) => Object.assign(state, changes),
     changed: () => Object.assign(state, { readings: state.readings + 1, work: "rows", missed: undefined }),
   });

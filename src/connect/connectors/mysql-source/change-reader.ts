@@ -32,6 +32,7 @@ import {
 import { openRows, ROW_EVENTS, type RowEventKind, tableIdOf } from "./binlog/row-events.ts";
 import { readTableName } from "./binlog/table-map.ts";
 import type { Cascade, Cascades } from "./cascades.ts";
+import { followColumns, seeDefinitions } from "./column-lineage.ts";
 import { Gaps } from "./gaps.ts";
 import { Migrations } from "./migrations.ts";
 import type { ChangedKeys } from "./parent-keys.ts";
@@ -158,6 +159,7 @@ export class ChangeReader {
           : null);
     if (place === null) return;
     await this.#history.prepare({ file: place.file, pos: place.pos });
+    seeDefinitions(this.#session.events.hooks.hidden, this.#history);
     this.#offsets.setDefinitions(this.#history.text);
     this.#isPrepared = true;
   }
@@ -260,6 +262,8 @@ export class ChangeReader {
   async #statement(query: Query, transaction: Transaction): Promise<undefined> {
     const statement = transaction.hasNoEffect ? null : await statementOf(this.#session, query);
     if (statement?.kind === "schema") {
+      followColumns(this.#session.events.hooks.hidden, statement.changes);
+      this.#cascades.migrated(statement, endOf(this.#event), (table) => this.#session.filter.captures(table));
       const serverCharset = this.#session.server.charsets.get(query.serverCollation)?.name;
       const follow = (): Promise<TableName[]> =>
         this.#history.follow(statement.changes, serverCharset, endOf(this.#event));

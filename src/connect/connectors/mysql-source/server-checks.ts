@@ -10,7 +10,7 @@ import type { BlindSpot } from "../change-capture/tables.ts";
 import { errorNumber, type MysqlConnection, quoteText, SYNTAX_ERROR } from "../mysql/connection.ts";
 import { FIRST_EVENT_POS, type Place, placeText } from "./binlog/events.ts";
 import { MariaDbGtids } from "./binlog/gtids.ts";
-import { type Cascade, loadCascades } from "./cascades.ts";
+import { type Cascade, loadCascades, logsCascades } from "./cascades.ts";
 import { binlogFiles, binlogStatus, capturedTables, fileAfter, mariaDbGtidsAt, type Server } from "./catalog.ts";
 import { PositionLostError, TOPICS_ARE_AHEAD } from "./offset.ts";
 import type { Config } from "./settings.ts";
@@ -133,9 +133,7 @@ export async function checkBlindSpots(
   if (fatal !== null && config["event.processing.failure.handling.mode"] === "fail")
     throw new Error(`${fatal}. To go on without those changes, set event.processing.failure.handling.mode=warn`);
   const replicated = replication === null ? null : { tables, reason: replication, remedy: "Change that setting" };
-  // Since MySQL 9.6 the server applies the cascades itself, and logs them.
-  const areLogged = checked.server.variables.get("innodb_native_foreign_keys") === "OFF";
-  const all = areLogged ? [] : await loadCascades(connection, filter);
+  const all = logsCascades(checked.server) ? [] : await loadCascades(connection, filter);
   const cascading: BlindSpot = {
     tables: [...new Set(all.map(({ table }) => table))].filter((table) => !rereads(table)),
     reason: "a foreign key has CASCADE or SET NULL, and the server does not log the rows that this changes",

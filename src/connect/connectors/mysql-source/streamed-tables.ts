@@ -2,7 +2,6 @@
 
 import { BoundedCache } from "../../values/bounded-cache.ts";
 import type { IncrementalSnapshots } from "../change-capture/incremental-snapshots.ts";
-import { nameFilter } from "../change-capture/patterns.ts";
 import type { Rereads } from "../change-capture/rereads.ts";
 import { qualifiedName, type TableName } from "../change-capture/table-filter.ts";
 import type { TableEvents } from "../change-capture/tables.ts";
@@ -200,13 +199,15 @@ export class StreamedTables {
       .slice(0, layout.columns.findLastIndex(isVisible) + 1)
       .map((logged) => completed(logged, defined(logged.name)));
     const keyColumns = isFull ? keyOfFullMap(map, definition, columns) : keyOf(definition as Definition, columns);
+    const [{ hidden }, table] = [this.#session.events.hooks, qualifiedName(name)];
+    // A statement may have been unreadable, or kept out of the binlog.
+    hidden.seeAfterUnknownChanges({ schema: name.schema, name: name.name, columns: columns.map((each) => each.name) });
     const events = this.#watched({ ...name, columns, keyColumns });
-    const [isIncluded, table] = [nameFilter(config, "column"), qualifiedName(name)];
     for (const [at, { name: column }] of columns.entries()) {
       // Keys and signals do not depend on the lists of columns.
       const isNeeded =
         events.usedColumns.includes(at) || keyColumns.includes(column) || table === config["signal.data.collection"];
-      if (!isNeeded && !isIncluded(`${table}.${column}`)) layout.skip(at, defined(column)?.length);
+      if (!isNeeded && !hidden.includes(name, column)) layout.skip(at, defined(column)?.length);
     }
     return { layout, events, mapped };
   }

@@ -10,6 +10,7 @@ import { queueLimits } from "../change-capture/capture-settings.ts";
 import { IncrementalSnapshots } from "../change-capture/incremental-snapshots.ts";
 import { followLists } from "../change-capture/list-changes.ts";
 import { guardTopics, refuseSharedTopics } from "../change-capture/names.ts";
+import { PacedReadings } from "../change-capture/paced-readings.ts";
 import { afterLostPosition } from "../change-capture/reading-state.ts";
 import { Reconnects, runHeartbeatAction } from "../change-capture/reconnects.ts";
 import { Rereads } from "../change-capture/rereads.ts";
@@ -20,8 +21,9 @@ import { destroy, disconnect, isTransient, sqlState } from "../postgres/connecti
 import { ChangeReader, type Describe } from "./change-reader.ts";
 import { chunkSource, isReadOnly, writersOf } from "./chunks.ts";
 import { Database, queryOn } from "./database.ts";
-import { commitStateOf, describeRelation, hasColumnsOf, loadTypes } from "./events/catalog.ts";
-import type { Events, TableEvents } from "./events/changes.ts";
+import { followingKey } from "./deferred-keys.ts";
+import { commitStateOf, describeRelation, hasColumnsOf, loadTypes, type Table } from "./events/catalog.ts";
+import type { Events, Row, TableEvents } from "./events/changes.ts";
 import { newLabelTest } from "./events/description.ts";
 import { createEvents } from "./events/events.ts";
 import { formatLsn, type Lsn, parseLsn } from "./lsn.ts";
@@ -315,6 +317,7 @@ export class Capture {
       refuseSharedTopics(captured, config);
       const states = new TableStates({ config, context, warnings, hooks: events.hooks }, earlier);
       const watch = new MigrationWatch({ query, config, filter, warnings, states }, earlier);
+      await watch.lineage.start(states.common.lostPosition !== undefined);
       await followLists(
         states,
         chunkSource(this.database, config, filter, events, async () => true),
@@ -365,10 +368,14 @@ export class Capture {
       });
       const watch: MigrationWatch = new MigrationWatch({ query, config, filter, warnings, states }, offset);
       const start = await this.checkSlot(offset);
+      await watch.lineage.start(states.common.lostPosition !== undefined);
       if (start !== offset)
         for (const table of await chunks.tables()) states.changed(table, "the slot was past the offset");
       if (snapshotLsn === null) await rereads.start();
-      const describe = await this.describer(events, (table) => rereads.watch(snapshots.watch(table)), watch);
+      const paced = new PacedReadings(states);
+      const watched = (built: TableEvents, table: Table): TableEvents =>
+        followingKey(rereads.watch(snapshots.watch(built)), table, config, paced);
+      const describe = await this.describer(events, watched, watch);
       const reader: ChangeReader = new ChangeReader(events, describe, start, snapshotLsn);
       const messages = this.movedRows(stream, chunks, states, snapshotLsn !== null);
       stream.confirm(this.confirmedLsn);
@@ -382,6 +389,7 @@ export class Capture {
           for await (const followed of snapshots.follow(batch))
             for await (const each of rereads.follow(followed)) yield watch.stamped(each);
           await watch.follow(reader.completeLsn);
+          paced.follow(performance.now());
         } else {
           // The snapshot that follows has the rows that a signal would ask for.
           yield watch.stamped(states.stamped(batch));
@@ -451,7 +459,7 @@ export class Capture {
 
   private async describer(
     events: Events,
-    watched: (table: TableEvents) => TableEvents,
+    watched: (built: TableEvents, table: Table) => TableEvents,
     watch: MigrationWatch,
   ): Promise<Describe> {
     const { query } = this.database;
@@ -464,14 +472,25 @@ export class Capture {
       visibleTxId = txId;
       await checkTopic(relation);
       const types = await loadTypes(query, relation);
-      const table = await describeRelation(query, relation, watch.earlierKey(relation));
+      const table = await describeRelation(
+        query,
+        relation,
+        this.config["publication.name"],
+        watch.earlierKey(relation),
+      );
+      const uncertain = await watch.lineage.streamed(relation, table.unpublished ?? []);
       watch.described(table, partitions);
-      const streamed = watched(events.table(table, types));
+      const columns = table.columns.map((column) => ({ ...column, isWithheld: uncertain.includes(column.name) }));
+      const streamed = watched(events.table({ ...table, columns }, types), table);
       const truncate: TableEvents["truncate"] = (out, position) => {
         watch.truncated(table);
         streamed.truncate(out, position);
       };
-      return { events: { ...streamed, truncate }, isOutdatedBy: newLabelTest(table, types) };
+      const [hasNewLabel, { version }] = [newLabelTest(table, types), watch];
+      // Once the stream has passed the migrations, the catalog shows which columns the message has.
+      const isOutdatedBy =
+        uncertain.length === 0 ? hasNewLabel : (row: Row) => watch.version > version || hasNewLabel(row);
+      return { events: { ...streamed, truncate }, isOutdatedBy };
     };
   }
 

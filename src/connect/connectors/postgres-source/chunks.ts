@@ -4,12 +4,12 @@ import type { TableFilter, TableName } from "../change-capture/table-filter.ts";
 import { isTransient, sqlState } from "../postgres/connection.ts";
 import { quoteIdentifier, quoteLiteral, quoteTable } from "../postgres/identifiers.ts";
 import type { Database } from "./database.ts";
-import { loadTable, loadTypes, type Query, type Table } from "./events/catalog.ts";
+import { loadTypes, type Query, type Table } from "./events/catalog.ts";
 import type { ChangePosition, Events, TableEvents } from "./events/changes.ts";
 import { parseOffset } from "./offset.ts";
 import { type CapturedTable, capturedTables, preparePublication } from "./publication.ts";
 import { type Config, tableFilterOf } from "./settings.ts";
-import { fromClause, LOCK_NOT_AVAILABLE } from "./snapshot.ts";
+import { LOCK_NOT_AVAILABLE, loadForReading, publishedRows } from "./snapshot.ts";
 
 const READ_ONLY_TRANSACTION = "25006";
 /** The stream waits meanwhile. */
@@ -59,7 +59,7 @@ export function chunkSource(
   isCurrent: (table: CapturedTable) => Promise<boolean>,
 ): ChunkSource<ChangePosition> {
   const { query } = database;
-  const described = new WeakMap<TableEvents, CapturedTable>();
+  const described = new WeakMap<TableEvents, [CapturedTable, Table]>();
   let listed: readonly CapturedTable[] = [];
   const tables = async (lists?: Readonly<Record<string, string>>): Promise<readonly CapturedTable[]> => {
     if (lists !== undefined) return capturedTables(query, config, tableFilterOf({ ...config, ...lists }));
@@ -74,7 +74,7 @@ export function chunkSource(
     async describe({ schema, name }) {
       const isWanted = (table: CapturedTable): boolean => table.schema === schema && table.name === name;
       const load = async (captured: CapturedTable | undefined): Promise<[CapturedTable, Table] | null> => {
-        const table = captured && (await loadTable(query, captured.oid));
+        const table = captured && (await loadForReading(query, captured, config, events));
         return captured && table?.schema === schema && table.name === name ? [captured, table] : null;
       };
       // The name may now be that of another table.
@@ -85,9 +85,9 @@ export function chunkSource(
         found = await load((await tables()).find(isWanted));
       }
       if (found === null) return null;
-      const [captured, table] = found;
+      const [, table] = found;
       const result = events.table(table, await loadTypes(query, table));
-      described.set(result, captured);
+      described.set(result, found);
       return result;
     },
     async read(table, { filter: condition, after, only, size, isReading }) {
@@ -97,12 +97,12 @@ export function chunkSource(
       );
       const key = table.description.keyColumns.map(quoteIdentifier).join(", ");
       const bounds = only ?? (after && [after]);
-      const captured = described.get(table) as CapturedTable;
+      const [captured, loaded] = described.get(table) as [CapturedTable, Table];
       const range =
         bounds === null
           ? "true"
           : await keyRange(query, captured, table.description.keyColumns, only ? "=" : ">", bounds);
-      const sql = `SELECT ${columns.join(", ")} ${fromClause(captured)} WHERE ${range} AND (${condition ?? "true"}\n) ORDER BY ${key} LIMIT ${size}`;
+      const sql = `SELECT ${columns.join(", ")} ${publishedRows(captured, loaded)} AND ${range} AND (${condition ?? "true"}\n) ORDER BY ${key} LIMIT ${size}`;
       // A reading goes on, because sinks wait for its end. The table's state says that it is not published.
       if (!isReading && !captured.isPublished)
         throw new Error(`publication ${config["publication.name"]} does not publish the table`);
@@ -112,7 +112,7 @@ export function chunkSource(
       return (await isCurrent(captured)) ? rows : null;
     },
     async count(table) {
-      const sql = `SELECT pg_catalog.count(*) ${fromClause(described.get(table) as CapturedTable)}`;
+      const sql = `SELECT pg_catalog.count(*) ${publishedRows(...(described.get(table) as [CapturedTable, Table]))}`;
       return Number((await database.select(sql, READING_LOCK_MS, { hasTimeLimit: false }))[0]?.[0]);
     },
     async signal(id, type) {

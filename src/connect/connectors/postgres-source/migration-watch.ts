@@ -11,6 +11,7 @@ import type { Batch } from "../change-capture/tables.ts";
 import type { Warnings } from "../change-capture/warnings.ts";
 import { isTransient } from "../postgres/connection.ts";
 import { findBlindSpots } from "./blind-spots.ts";
+import { ColumnLineage } from "./column-lineage.ts";
 import type { Query, Relation, Table } from "./events/catalog.ts";
 import { type Lsn, parseLsn } from "./lsn.ts";
 import {
@@ -97,6 +98,9 @@ export async function walEnd(query: Query): Promise<Lsn> {
 }
 
 export class MigrationWatch {
+  readonly lineage: ColumnLineage;
+  /** Counts the times that the tables' shapes have changed. */
+  version = 0;
   readonly #parts: WatchParts;
   #tables = new Map<string, KnownTable>();
   /** False until the catalog has been read once, if the offset has no shapes. */
@@ -117,6 +121,8 @@ export class MigrationWatch {
     this.#parts = parts;
     this.#hasBaseline = typeof stored === "string";
     if (typeof stored === "string") this.#tables = new Map(decode(stored).map((table) => [idOf(table), table]));
+    const shapes = (): TableShape[] => [...this.#tables.values()].flatMap(({ shape }) => shape ?? []);
+    this.lineage = new ColumnLineage(parts.query, parts.states.hidden, shapes);
   }
 
   /** The key that the table had at the stream's position, as far as that is known. */
@@ -145,7 +151,9 @@ export class MigrationWatch {
       [known.newPartitions, this.#pending, this.#text] = [[...(known.newPartitions ?? []), oid], null, undefined];
     }
     const [before, after] = [lastStreamed(known), streamShapeOf(table)];
-    const difference = before ? streamDifference(before, after) : null;
+    // A shape from the catalog also has the columns that the publication leaves out.
+    const sent = before?.columns.filter(([column]) => known.streamed || !table.unpublished?.includes(column)) ?? [];
+    const difference = before ? streamDifference({ ...before, columns: sent }, after) : null;
     if (before !== undefined && difference === null) return;
     if (before === undefined && states.wasDropped(table)) states.changed(table, "it was created again");
     else if (difference !== null && difference !== "extended") states.changed(table, difference.change);
@@ -202,6 +210,7 @@ export class MigrationWatch {
     this.#polledLsn = before;
     if (this.#idlePolls < 2 || this.#idlePolls % IDLE_POLLS === 0) {
       const tables = await this.#published(await this.#load());
+      await this.lineage.followAll();
       this.#pending = { tables, lsn: await walEnd(query) };
       warnings.warn("identities", await rejectedStatementsWarning(query, config["publication.name"]));
     }
@@ -260,8 +269,10 @@ export class MigrationWatch {
       // The stream can be ahead of this reading of the catalog. The next one decides about a table that it has found.
       if (known.shape === undefined && !known.isUnconfirmed) tables.set(id, { ...known, isUnconfirmed: true });
       else if (filter.captures(known) || !states.get(known)?.isExcluded) states.dropped(known);
+      if (known.shape !== undefined && this.lineage.takeDroppedPartition(known.shape.oid)) states.hidden.unlink(known);
     }
     if (this.#hasBlindSpots && Bun.deepEquals(tables, this.#tables)) return;
+    this.version++;
     const covered = await this.#renewBlindSpots(found);
     for (const [shape, difference] of changes.filter(([{ oid }]) => !covered.has(oid))) {
       if (difference === "extended") states.extended(shape);

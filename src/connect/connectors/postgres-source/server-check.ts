@@ -2,6 +2,7 @@
 
 import type { RawConfig } from "../../api/settings.ts";
 import { isMask } from "../change-capture/column-rules.ts";
+import { HiddenColumns } from "../change-capture/hidden-columns.ts";
 import { blindSpotWarnings, refuseSharedTopics } from "../change-capture/names.ts";
 import { RowFormats } from "../change-capture/row-format.ts";
 import { qualifiedName } from "../change-capture/table-filter.ts";
@@ -76,7 +77,10 @@ async function checkMasks(
   tables: readonly CapturedTable[],
 ): Promise<void> {
   if (tables.length === 0 || !Object.keys(raw).some(isMask)) return;
-  const [formats, oids] = [new RowFormats(config, raw, () => {}), tables.map(({ oid }) => oid)];
+  const [formats, oids] = [
+    new RowFormats(config, new HiddenColumns(config, raw, () => {}), () => {}),
+    tables.map(({ oid }) => oid),
+  ];
   for (const shape of await loadShapesOf(query, oids)) {
     const columns = shape.columns.map(([, name]) => name);
     formats.keyNames(shape, columns, shape.key);

@@ -7,9 +7,10 @@ import { qualifiedName, type TableFilter } from "../change-capture/table-filter.
 import type { Batch, SnapshotMark } from "../change-capture/tables.ts";
 import { sqlState } from "../postgres/connection.ts";
 import { quoteIdentifier, quoteLiteral, quoteTable } from "../postgres/identifiers.ts";
+import { ColumnLineage } from "./column-lineage.ts";
 import { CopyReader } from "./copy-reader.ts";
 import { queryOn } from "./database.ts";
-import { loadTable, loadTypes, type Query } from "./events/catalog.ts";
+import { loadPublishedTable, loadTypes, type Query, type Table } from "./events/catalog.ts";
 import type { ChangePosition, Events, Row } from "./events/changes.ts";
 import type { Lsn } from "./lsn.ts";
 import { withSnapshot } from "./offset.ts";
@@ -34,6 +35,22 @@ export function decodeCopyRow(bytes: Buffer): Row {
 /** Without ONLY, a table's rows would include those of the tables that inherit from it. */
 export const fromClause = (table: CapturedTable): string =>
   `FROM ${table.isPartitioned ? "" : "ONLY "}${quoteTable(table.schema, table.name)}`;
+
+/** The rows that the stream has too. */
+export const publishedRows = (captured: CapturedTable, { rowFilter }: Table): string =>
+  `${fromClause(captured)} WHERE (${rowFilter ?? "true"})`;
+
+/** Describes a table for a query of its rows. Null if it no longer exists. */
+export async function loadForReading(
+  query: Query,
+  { oid }: CapturedTable,
+  config: Config,
+  events: Events,
+): Promise<Table | null> {
+  const table = await loadPublishedTable(query, oid, config["publication.name"]);
+  if (table !== null) await new ColumnLineage(query, events.hooks.hidden).loaded(table);
+  return table;
+}
 
 /** pg_class is read as of the snapshot, while the function sees the present. */
 const REWRITTEN_SQL = `
@@ -115,12 +132,12 @@ export async function* readSnapshot(
   });
   const snapshot = new SnapshotRows(position);
   for (const captured of tables) {
-    const table = await loadTable(query, captured.oid);
+    const table = await loadForReading(query, captured, config, events);
     if (table === null) continue;
     const tableEvents = events.table(table, await loadTypes(query, table));
     const used = new Set(tableEvents.usedColumns);
     const columns = table.columns.map((column, index) => (used.has(index) ? quoteIdentifier(column.name) : "NULL"));
-    const sql = `COPY (SELECT ${columns.join(", ")} ${fromClause(captured)}) TO STDOUT`;
+    const sql = `COPY (SELECT ${columns.join(", ")} ${publishedRows(captured, table)}) TO STDOUT`;
     const reader = new CopyReader(client, sql, queueLimits(config), decodeCopyRow);
     let count = 0;
     for (let rows = await reader.next(1000); rows !== null; rows = await reader.next(1000)) {

@@ -31,6 +31,17 @@ function withMaskedNumbers(capture: Capture): Capture {
   return capture;
 }
 
+/** Debezium's snapshot has a generated column, which its changes lack. */
+function withoutGeneratedColumn(capture: Capture): Capture {
+  const [read, inserted] = capture["special.public.generated"] ?? [];
+  if (read === undefined) return capture;
+  const [before, after] = read.value.schema.fields;
+  [before.fields, after.fields] = inserted.value.schema.fields.map(({ fields }) => fields);
+  delete read.value.payload.after.twice;
+  delete inserted.value.schema;
+  return capture;
+}
+
 function withLostValues(capture: Capture): Capture {
   for (const [topic, indexes, path, value] of LOST_VALUES.filter(([topic]) => topic in capture)) {
     const [image = "", field = ""] = path.split(".");
@@ -77,6 +88,7 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source writes Debezium's records
     } finally {
       await source.stop();
     }
-    expect(linesOf(toCapture(records))).toEqual(linesOf(withMaskedNumbers(withLostValues(recording.get(name)))));
+    const expected = withoutGeneratedColumn(withMaskedNumbers(withLostValues(recording.get(name))));
+    expect(linesOf(toCapture(records))).toEqual(linesOf(expected));
   });
 });

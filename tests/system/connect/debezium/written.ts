@@ -37,8 +37,12 @@ export function written(record: ConnectRecord): WrittenRecord {
   };
 }
 
-/** A value that a record cannot hold becomes null, and a column of an unknown type is left out. */
-export const LOSES_VALUES = { "event.converting.failure.handling.mode": "warn", "include.unknown.datatypes": "false" };
+/** A value that a record cannot hold becomes null, a column of an unknown type is left out, and months become days. */
+export const LOSES_VALUES = {
+  "event.converting.failure.handling.mode": "warn",
+  "include.unknown.datatypes": "false",
+  "interval.handling.mode": "numeric",
+};
 
 /** The settings that restore Debezium's defaults, where those leave a copy wrong. */
 export const AS_DEBEZIUM = { ...LOSES_VALUES, "odradek.reread.mode": "warn" };

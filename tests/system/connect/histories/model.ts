@@ -1,25 +1,34 @@
 /**
  * Runs a history against a real server. Each record must have a row that its table really had, as the JSON converter
- * writes it at its defaults, and the topic replayed by key must end as the table does.
+ * writes it at its defaults, and the topic replayed by key must end as the table does. In every second history, the
+ * tables also have hidden values, which no record, offset, status, error or log may have.
  */
 import { deepStrictEqual } from "node:assert";
 import { Dice } from "../../../../base/testing/dice.ts";
 import type { Model, RunContext } from "../../../../base/testing/model.ts";
 import type { SourceMap, SourceRecord } from "../../../../src/connect/api/records.ts";
+import { parseReadings, READINGS } from "../../../../src/connect/connectors/change-capture/reading-state.ts";
 import { written } from "../debezium/written.ts";
 import { RunningSource } from "../postgres/source-task.ts";
 import type { Dialect, Sandbox } from "./dialect.ts";
 import { generate, type Setup, type Step, TABLES } from "./history.ts";
+import { isSecret, MARK, Secrets } from "./secrets.ts";
 import { type Image, imageText, Tables } from "./tables.ts";
 
 /** The only failure that a history can cause: an offset without definitions, and a later change that hides them. */
 const NAMED_FAILURE = /^The columns of \S+ at \S+ cannot be known: the connector has no definition.*snapshot/;
+
+function refuseSecrets(text: string): void {
+  const at = text.indexOf(MARK);
+  if (at >= 0) throw new Error(`A hidden value has leaked: ${text.slice(Math.max(0, at - 300), at + 300)}`);
+}
 
 class Run {
   readonly #box: Sandbox;
   readonly #setup: Setup;
   readonly #context: RunContext;
   readonly #tables: Tables;
+  readonly #secrets: Secrets | null;
   readonly #topic: SourceRecord[] = [];
   #source: RunningSource | null = null;
   #stored: SourceMap | null = null;
@@ -35,19 +44,21 @@ class Run {
     this.#box = box;
     this.#setup = setup;
     this.#context = context;
-    this.#tables = new Tables(box, dialect);
+    this.#secrets = setup.seed % 2 === 0 ? new Secrets(box, setup.seed, dialect.name === "postgres") : null;
+    this.#tables = new Tables(box, dialect, this.#secrets);
   }
 
   async begin(): Promise<void> {
     const dice = new Dice(this.#setup.seed, "tables");
     await this.#box.sql("CREATE TABLE markers (id int PRIMARY KEY)");
     await this.#box.sql("CREATE TABLE signals (id varchar(64) PRIMARY KEY, type varchar(32), data text)");
+    await this.#secrets?.begin();
     for (const table of TABLES) {
       await this.#tables.create(table, dice);
       for (let id = 1; id <= 5; id++) await this.#tables.attempt(this.#tables.insert(table, id, dice));
       await this.#tables.remember(table);
     }
-    if (this.#setup.snapshot === "initial") return;
+    if (this.#setup.snapshot === "initial") return this.#setup.seed % 4 === 0 ? this.#restartAndStore() : undefined;
     await this.#started().streaming();
     await this.#catchUp();
     this.#store();
@@ -74,17 +85,37 @@ class Run {
       if (kind === "checksum" || kind === "rotate log" || kind === "switch metadata") {
         for (const statement of box.statementsOf(kind, table)) await box.sql(statement);
         this.mayLackDefinitions ||= kind === "switch metadata";
-      } else if (kind === "alter")
-        this.#context.count((await tables.alter(table, dice)) ? "altered" : "alter rejected");
+      } else if (kind === "alter") await this.#alter(table, dice);
       else if (kind === "truncate") await box.sql(`TRUNCATE TABLE ${table}`);
-      else if (kind === "rename away and back") await tables.rename([table, "away"], ["away", table]);
+      else if (kind === "rename away and back") await this.#renameAway(table);
       else if (kind === "online schema change") await this.#changeOnline(table, dice);
       else {
         for (const verb of ["DELETE FROM", "DROP TABLE"]) await box.sql(`${verb} ${table}`);
         await tables.create(table, dice);
+        // PostgreSQL does not log a column's name until a row is written, so the source must see the table first.
+        if (this.#secrets !== null && box.settings["slot.name"]) await this.#restartAndStore();
       }
       await tables.remember(table);
     }
+  }
+
+  async #alter(table: string, dice: Dice): Promise<void> {
+    this.#context.count((await this.#tables.alter(table, dice)) ? "altered" : "alter rejected");
+    // Until an offset is stored, a rule has matched nothing.
+    if (this.#secrets === null || this.#stored === null || dice.chance(0.3)) return;
+    await this.#tables.remember(table);
+    const isNewColumn = await this.#secrets.migrate(table);
+    // In PostgreSQL's log, a column that is added again and then renamed looks like one that was only dropped.
+    if (isNewColumn && this.#box.settings["slot.name"]) await this.#restartAndStore();
+    await this.#secrets.writeTenants();
+    this.#context.count("a hidden column was migrated");
+  }
+
+  async #renameAway(table: string): Promise<void> {
+    if (this.#secrets === null || this.#stored === null) return this.#tables.rename([table, "away"], ["away", table]);
+    await this.#tables.rename([table, "away"]);
+    await this.#catchUp();
+    await this.#tables.rename(["away", table]);
   }
 
   async finish(): Promise<void> {
@@ -114,12 +145,13 @@ class Run {
       else {
         const text = (each: unknown) =>
           each === null ? null : String(typeof each === "boolean" ? Number(each) : each);
-        const image: Image = Object.fromEntries(Object.entries(change.after).map(([name, each]) => [name, text(each)]));
+        const shown = Object.entries(change.after).filter(([name]) => !isSecret(name));
+        const image: Image = Object.fromEntries(shown.map(([name, each]) => [name, text(each)]));
         const images = this.#tables.images.get(table) as Set<string>;
         // Without its definition, a UUID column of MariaDB that has since been renamed is documented to be bytes.
         const asUuids = imageText(image).replace(/"(\w{8})(\w{4})(\w{4})(\w{4})(\w{12})"/g, '"$1-$2-$3-$4-$5"');
         const isKnown = images.has(imageText(image)) || (this.mayLackDefinitions && images.has(asUuids));
-        if (image.id !== id || !isKnown) {
+        if (image.id !== id || !(isKnown || this.#isWithheldFrom(images, image))) {
           const near = [...images].filter((each) => each.includes(`["rev","${image.rev}"]`));
           throw new Error(
             `A record has a row that its table never had: ${table} ${id} ${imageText(image)}, but\n${near.join("\n")}`,
@@ -129,6 +161,13 @@ class Run {
       }
     }
     return rows;
+  }
+
+  /** PostgreSQL's source leaves out a column that may be a hidden one under another name. A snapshot follows. */
+  #isWithheldFrom(images: Set<string>, image: Image): boolean {
+    if (this.#secrets === null || !this.#box.settings["slot.name"]) return false;
+    const fields = Object.entries(image).map((field) => JSON.stringify(field).replaceAll(" ", ""));
+    return images.values().some((each) => fields.every((field) => each.includes(field)));
   }
 
   async close(): Promise<void> {
@@ -151,7 +190,8 @@ class Run {
         "skipped.operations": "none",
         "decimal.handling.mode": "string",
         "binary.handling.mode": "hex",
-        ...(listsTables && { "table.include.list": `${schema}.(a|b|markers)` }),
+        ...(listsTables && { "table.include.list": `${schema}.(a|b|markers),.*notes` }),
+        ...this.#secrets?.settings,
       },
       this.#stored,
     );
@@ -161,8 +201,14 @@ class Run {
   async #pollOnce(): Promise<readonly SourceRecord[]> {
     // PostgreSQL creates a slot only when no transaction is open.
     if (this.#mayBeInSnapshot && this.#box.settings["slot.name"]) await this.#endPrepared(true);
-    const records = await this.#started().poll();
-    this.#topic.push(...records);
+    const source = this.#started();
+    const records = await source.poll();
+    const { logs, warning, tables, dropped, offset } = source;
+    const stored = offset && parseReadings(offset);
+    refuseSecrets(JSON.stringify([records.map(written), logs, warning, tables, dropped, stored]));
+    // A worker stores only the offsets of whole polls, which have what the rules have matched.
+    const matches = this.#secrets && offset?.[READINGS] ? { [READINGS]: offset[READINGS] } : {};
+    this.#topic.push(...records.map((each) => ({ ...each, sourceOffset: { ...matches, ...each.sourceOffset } })));
     return records;
   }
 
@@ -184,6 +230,13 @@ class Run {
       }
     }
     this.#mayBeInSnapshot = false;
+  }
+
+  /** A task reads the catalog when it starts. */
+  async #restartAndStore(): Promise<void> {
+    await this.#stop("stop", new Dice(0, "unused"));
+    await this.#catchUp();
+    this.#store();
   }
 
   #store(): void {
@@ -294,6 +347,7 @@ export function captureModel(dialect: () => Dialect): Model<Setup, Step> {
         for (const step of steps) await run.step(step);
         await run.finish();
       } catch (error) {
+        refuseSecrets((error as Error).message);
         if (!run.mayLackDefinitions || !NAMED_FAILURE.test((error as Error).message)) throw error;
         context.count("the task failed");
         for (const table of TABLES) run.replay(table);

@@ -30,7 +30,11 @@ export function historyTest<Server extends JdbcServer & { dispose(): Promise<voi
     test(
       "the topics equal the tables after any history",
       async () => {
-        const options = { seeds: 5, longSeeds: 30, mustReach: ["altered", "prepared and committed"] };
+        const options = {
+          seeds: 5,
+          longSeeds: 30,
+          mustReach: ["altered", "prepared and committed", "a hidden column was migrated"],
+        };
         const { histories, counts } = await checkModel(
           captureModel(() => dialect),
           options,

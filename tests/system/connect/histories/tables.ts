@@ -1,6 +1,7 @@
 /** The tables of a history: statements that change them, and every form that each row has had. */
 import type { Dice } from "../../../../base/testing/dice.ts";
 import type { ColumnKind, Dialect, Sandbox } from "./dialect.ts";
+import { MARK, type Secrets } from "./secrets.ts";
 
 interface Column {
   readonly name: string;
@@ -30,9 +31,11 @@ export class Tables {
   readonly #dialect: Dialect;
   readonly #isPostgres: boolean;
   readonly #columns = new Map<string, readonly Column[]>();
+  readonly #secrets: Secrets | null;
   #counter = 0;
 
-  constructor(box: Sandbox, dialect: Dialect) {
+  constructor(box: Sandbox, dialect: Dialect, secrets: Secrets | null) {
+    this.#secrets = secrets;
     this.#box = box;
     this.#dialect = dialect;
     this.#isPostgres = dialect.name === "postgres";
@@ -67,6 +70,7 @@ export class Tables {
     const columns = Array.from({ length: dice.between(2, 5) }, () => this.#newColumn(dice));
     const key = this.#isPostgres || dice.chance(0.7) ? "PRIMARY KEY (id)" : "KEY (id), UNIQUE (id)";
     const elements = dice.shuffled(["id int NOT NULL", "rev int", ...columns.map((each) => this.#declare(each, dice))]);
+    this.#secrets?.declare(table, elements);
     const options = this.#isPostgres
       ? ""
       : dice.pick(["", "DEFAULT CHARSET=latin1", "/*!50100 COLLATE utf8mb4_bin */"]);
@@ -77,7 +81,9 @@ export class Tables {
   insert(table: string, id: number, dice: Dice): string {
     const columns = this.#columnsOf(table).filter(() => dice.chance(0.9));
     const values = columns.map((column) => this.#value(column, dice));
-    return `INSERT INTO ${table} (${["id", "rev", ...columns.map(({ name }) => name)]}) VALUES (${[id, ++this.#counter, ...values]})`;
+    const secrets = this.#secrets?.columnsOf(table) ?? [];
+    const names = ["id", "rev", ...columns.map(({ name }) => name), ...secrets];
+    return `INSERT INTO ${table} (${names}) VALUES (${[id, ++this.#counter, ...values, ...secrets.map(() => `'${MARK}'`)]})`;
   }
 
   preparedInsert(table: string, dice: Dice): string {
@@ -142,7 +148,7 @@ export class Tables {
     const columns = await this.alter(table, dice, copy);
     await between();
     const kept = this.#columnsOf(table).filter(({ name }) => columns?.some((column) => column.name === name));
-    const names = ["id", "rev", ...kept.map(({ name }) => name)];
+    const names = ["id", "rev", ...kept.map(({ name }) => name), ...(this.#secrets?.columnsOf(table) ?? [])];
     if (columns === null || !(await this.attempt(`INSERT INTO ${copy} (${names}) SELECT ${names} FROM ${table}`))) {
       await sql(`DROP TABLE ${copy}`);
       return;

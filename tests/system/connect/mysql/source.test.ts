@@ -12,6 +12,7 @@ import { runTutorial } from "../tutorial.ts";
 import { prepare, runSteps, toMysqlCapture } from "./capture.ts";
 import { definitionTests } from "./definition-cases.ts";
 import { withDifferences } from "./differences.ts";
+import { hidingTests } from "./hiding-cases.ts";
 import { operationTests } from "./operation-cases.ts";
 import { openRecording } from "./recording.ts";
 import { rowTests } from "./row-cases.ts";
@@ -50,7 +51,7 @@ for (const flavor of ["mysql", "mariadb"] as const) {
           await connector.validate({}, raw, (message) => warnings.push(message));
           return warnings;
         },
-        startAtDefaults: (settings = {}) => run({ "database.include.list": name, ...settings }),
+        startAtDefaults: (settings = {}, offset = null) => run({ "database.include.list": name, ...settings }, offset),
         // Most cases are about the records of the stream, and about the reasons that the status gives for a snapshot.
         start: (settings = {}, offset = null) =>
           run({ "database.include.list": name, "odradek.reread.mode": "warn", ...settings }, offset),
@@ -282,6 +283,7 @@ for (const flavor of ["mysql", "mariadb"] as const) {
 
     describe("and definitions", () => definitionTests(flavor, database));
     describe("and an administrator", () => operationTests(flavor, () => server, database));
+    describe("and migrations that it has not read yet", () => hidingTests(flavor, database));
     describe("and its rows", () => rowTests(flavor, () => server, database));
     upgradeTests(flavor, () => ({ ...server, sourceSettings }), database);
     describe("and the sink", () => sinkTests(() => server));

@@ -152,16 +152,6 @@ describe.skipIf(!hasPostgres())("a copy of a PostgreSQL table", () => {
     expect([source.warning, sinks.warnings]).toEqual([null, []]);
   });
 
-  test("a table with a deferrable key gets a warning", async () => {
-    const { source } = await capture(
-      "deferred",
-      `CREATE TABLE t (id int PRIMARY KEY DEFERRABLE); ALTER TABLE t REPLICA IDENTITY FULL;
-      CREATE TABLE u (id int PRIMARY KEY)`,
-    );
-    expect(source.logs.filter((line) => line.includes("deferrable"))).toEqual([expect.stringContaining("public.t:")]);
-    expect(source.warning).toContain("public.t (it has a deferrable key");
-  });
-
   test("a table is described once its commit is visible", async () => {
     const { db, source } = await capture("pending", "SELECT");
     const client = await db.connect();

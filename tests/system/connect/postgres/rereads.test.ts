@@ -164,7 +164,7 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source under migrations", () => 
     expect(source.warning).toContain("public.p (a partition was detached");
   });
 
-  test("the status names a generated column and a table without a key, but no dropped table", async () => {
+  test("the status names a table without a key, but no dropped table and no generated column", async () => {
     const { db, source } = await start(
       `${ROWS}; CREATE TABLE keyless (a int); CREATE TABLE gone (id int PRIMARY KEY);
       ALTER TABLE t ADD twice int GENERATED ALWAYS AS (2 * v) STORED;
@@ -173,8 +173,7 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source under migrations", () => 
     );
     await db.query("ALTER TABLE keyless RENAME a TO b; DROP TABLE gone");
     await source.pollUntil(() => source.warning?.includes("it has no primary key"));
-    expect(source.warning).toContain("public.t (PostgreSQL does not send its generated columns");
-    expect(source.warning).not.toContain("public.gone");
+    expect(source.warning).not.toMatch(/public\.(gone|t)\b/);
   });
 
   test.each(["public.*", "public.t"])("a table that was written under another name is read (%s)", async (tables) => {

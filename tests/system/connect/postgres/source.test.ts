@@ -7,6 +7,7 @@ import { parseLsn } from "../../../../src/connect/connectors/postgres-source/lsn
 import { parseOffset } from "../../../../src/connect/connectors/postgres-source/offset.ts";
 import { type Database, hasPostgres, type Postgres, startPostgres } from "../../../harness/postgres.ts";
 import { until } from "../../../harness/wait.ts";
+import { hidingTests } from "./hiding-cases.ts";
 import { publicationTests } from "./publication-cases.ts";
 import { RunningSource, summary } from "./source-task.ts";
 
@@ -52,22 +53,22 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source", () => {
   afterAll(() => server?.dispose());
 
   publicationTests({ database, start }, false);
+  hidingTests({ database, start });
 
   test("validation and the status name what the publication leaves out", async () => {
     const db = await database(`CREATE TABLE u (id int PRIMARY KEY, v text);
-      CREATE PUBLICATION dbz_publication FOR TABLE t WHERE (id > 5), u (id) WITH (publish = 'insert, update')`);
+      CREATE PUBLICATION dbz_publication FOR TABLE t WHERE (id > 5), u (v) WITH (publish = 'insert, update')`);
     const [raw, warnings] = [{ ...db.sourceSettings, "topic.prefix": "db" }, []];
     await postgres.validate({}, raw, (message) => warnings.push(message));
     expect(warnings).toEqual([
       expect.stringContaining("public.t and 1 more: publication dbz_publication does not publish deletes"),
-      expect.stringContaining("public.t: publication dbz_publication has a row filter"),
-      expect.stringContaining("public.u: publication dbz_publication has a column list"),
+      expect.stringContaining("public.u: publication dbz_publication does not send a column of its key"),
     ]);
     const source = start(db);
     await source.streaming();
     expect(source.warning).toContain("public.u (publication dbz_publication does not publish deletes)");
     await db.query("ALTER PUBLICATION dbz_publication SET (publish = 'insert, update, delete')");
-    await source.pollUntil(() => /public.t .*a row filter.*public.u .*a column list/.test(source.warning));
+    await source.pollUntil(() => /^(?!.*public.t ).*public.u .*a column of its key/.test(source.warning));
   });
 
   test("reads the rows, then the changes, with added columns and tables", async () => {

@@ -142,7 +142,22 @@ function intervalLoss(text: string): string | null {
   return "Months, and some fractions of a second, need interval.handling.mode=string";
 }
 
-export function intervalType(mode: string): FieldType {
+/** A day counts as 24 hours here too. */
+function exactIntervalMicros(text: string): number | bigint {
+  const [years = 0, months = 0, days = 0, hours = 0, minutes = 0, seconds = 0] = intervalParts(text).map(Number);
+  if (years !== 0 || months !== 0)
+    throw new DataError(
+      "An interval with months or years has no exact number of microseconds. Set interval.handling.mode=string, " +
+        "which is exact, or interval.handling.mode=numeric, which counts 30.4375 days to a month",
+    );
+  const micros = BigInt((days * 24 + hours) * 60 + minutes) * 60_000_000n + BigInt(Math.round(seconds * 1e6));
+  if (BigInt.asIntN(64, micros) !== micros) throw new DataError("The interval needs interval.handling.mode=string");
+  return Number.isSafeInteger(Number(micros)) ? Number(micros) : micros;
+}
+
+/** `mode` is null if the user has not chosen one. */
+export function intervalType(mode: string | null): FieldType {
+  if (mode === null) return { schema: semantic("int64", "time.MicroDuration"), parse: exactIntervalMicros, empty: 0 };
   if (mode === "numeric")
     return { schema: semantic("int64", "time.MicroDuration"), parse: intervalMicros, loss: intervalLoss, empty: 0 };
   const parse = (text: string): string => {

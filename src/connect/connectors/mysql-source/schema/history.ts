@@ -224,6 +224,11 @@ export class SchemaHistory {
     return tables;
   }
 
+  /** The statements between two places, which the history has not applied. */
+  changesBetween(start: Place, end: Place): Promise<SchemaChange[]> {
+    return this.#lookahead.changesAfter(start, end);
+  }
+
   /** The stream has read a table map with full metadata, so the definitions may no longer be needed. */
   onFullTableMap(): void {
     if (!this.#needsDefinitions || !this.#tableMapsSuffice(this.#definitions.names.length)) return;

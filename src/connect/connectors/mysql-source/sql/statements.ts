@@ -39,6 +39,8 @@ export interface SchemaStatement {
   readonly changes: readonly SchemaChange[];
   /** An operation that changes the rows of these tables without logging them. */
   readonly unlogged?: { readonly operation: string; readonly tables: readonly TableName[] };
+  /** Whether it may add a foreign key that cascades, and whether it may drop one. Absent if it does neither. */
+  readonly foreignKeys?: { readonly adds: boolean; readonly drops: boolean };
 }
 
 export type Statement =
@@ -215,5 +217,16 @@ export function parseStatement(sql: string, context: SqlContext): Statement {
     if (tokens.is("ROLLBACK TO")) return { kind: "partialRollback" };
     return tokens.is(HARMLESS) || tokens.peek().kind === "end" ? OTHER : { kind: "unrecognized" };
   });
-  return statement ?? schema({ kind: "unknown" });
+  if (statement?.kind !== "schema") return statement ?? schema({ kind: "unknown" });
+  return { ...statement, ...orNull(() => foreignKeysIn(new Tokens(sql, context))) };
+}
+
+/** These words mean the same wherever they are in a statement, so its clauses need not be readable. */
+function foreignKeysIn(tokens: Tokens): Pick<SchemaStatement, "foreignKeys"> {
+  const foreignKeys = { adds: false, drops: false };
+  for (; tokens.peek().kind !== "end"; tokens.next()) {
+    foreignKeys.adds ||= tokens.is("ON DELETE|UPDATE CASCADE|SET");
+    foreignKeys.drops ||= tokens.is("DROP FOREIGN|CONSTRAINT");
+  }
+  return foreignKeys.adds || foreignKeys.drops ? { foreignKeys } : {};
 }

@@ -1,5 +1,5 @@
 /** What the events need to know about tables and types, and the queries that load it. */
-import type { TableName } from "../../change-capture/table-filter.ts";
+import { quoteLiteral } from "../../postgres/identifiers.ts";
 
 /** Runs a statement, and returns its rows as arrays of PostgreSQL's text values. */
 export type Query = (sql: string) => Promise<readonly (readonly (string | null)[])[]>;
@@ -48,17 +48,26 @@ export interface Relation {
 export interface Column extends RelationColumn {
   readonly isNullable: boolean;
   readonly isGenerated: boolean;
+  /** It is generated, and not stored. */
+  readonly isVirtual?: boolean;
   readonly defaultExpression: string | null;
   /** The column is that of a Relation message, and not of a snapshot. */
   readonly isStreamed?: boolean;
+  /** Its `attnum`, if it is from the catalog. */
+  readonly number?: number;
+  /** See `ColumnDescription`. */
+  readonly isWithheld?: boolean;
 }
 
 export interface Table extends Relation {
   readonly columns: readonly Column[];
   /** The columns of the primary key or, without one, of the replica identity or the first unique index. */
   readonly keyColumns: readonly string[];
-  /** The partitioned tables above it. */
-  readonly ancestors?: readonly TableName[] | undefined;
+  readonly isKeyDeferrable?: boolean;
+  /** The condition of the publication's row filter. */
+  readonly rowFilter?: string | null;
+  /** The columns that the table has now, but that the publication does not send. */
+  readonly unpublished?: readonly string[];
 }
 
 const typesSql = (oids: readonly number[]): string => `
@@ -133,17 +142,14 @@ const IS_NOT_NULL_SQL = `
 
 const tableSql = (oid: number): string => `
   SELECT n.nspname, c.relname, c.relreplident, a.attname, a.atttypid, a.atttypmod,
-    ${IS_NOT_NULL_SQL}, a.attgenerated <> '',
+    ${IS_NOT_NULL_SQL}, a.attgenerated,
     pg_catalog.pg_get_expr(d.adbin, d.adrelid),
     (SELECT k.position FROM (${KEY_INDEX_SQL}) i, unnest(i.indkey::int2[]) WITH ORDINALITY k(attnum, position)
       WHERE k.attnum = a.attnum AND k.position <= i.indnkeyatts LIMIT 1),
     EXISTS (SELECT FROM pg_catalog.pg_index i, unnest(i.indkey::int2[]) WITH ORDINALITY k(attnum, position)
       WHERE i.indrelid = c.oid AND k.attnum = a.attnum AND k.position <= i.indnkeyatts
         AND CASE c.relreplident WHEN 'd' THEN i.indisprimary ELSE i.indisreplident END),
-    CASE WHEN c.relispartition THEN (
-      SELECT json_agg(json_build_object('schema', s.nspname, 'name', p.relname))
-      FROM pg_catalog.pg_partition_ancestors(${Math.trunc(oid)}) above JOIN pg_catalog.pg_class p ON p.oid = above.relid
-        JOIN pg_catalog.pg_namespace s ON s.oid = p.relnamespace WHERE p.oid <> ${Math.trunc(oid)}) END
+    a.attnum, (SELECT NOT indimmediate FROM (${KEY_INDEX_SQL}) i)
   FROM pg_catalog.pg_class c
   JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
   JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
@@ -159,7 +165,7 @@ export async function loadTable(query: Query, oid: number): Promise<Table | null
   if (!schema || !name || !replicaIdentity) return null;
   const keyColumns: string[] = [];
   const columns = rows.map((row): Column => {
-    const [column, typeOid, modifier, notNull, generated, expression, keyPosition, inIndex] = row.slice(3);
+    const [column, typeOid, modifier, notNull, generated, expression, keyPosition, inIndex, number] = row.slice(3);
     if (keyPosition) keyColumns[Number(keyPosition) - 1] = column ?? "";
     return {
       name: column ?? "",
@@ -167,12 +173,61 @@ export async function loadTable(query: Query, oid: number): Promise<Table | null
       typeModifier: Number(modifier),
       isIdentity: replicaIdentity === "f" || inIndex === "t",
       isNullable: notNull !== "t",
-      isGenerated: generated === "t",
-      defaultExpression: generated === "t" ? null : (expression ?? null),
+      isGenerated: Boolean(generated),
+      isVirtual: generated === "v",
+      defaultExpression: generated ? null : (expression ?? null),
+      number: Number(number),
     };
   });
-  const ancestors = JSON.parse(rows[0]?.at(-1) ?? "[]");
-  return { oid, schema, name, replicaIdentity, columns, keyColumns, ancestors };
+  return { oid, schema, name, replicaIdentity, columns, keyColumns, isKeyDeferrable: rows[0]?.at(-1) === "t" };
+}
+
+/**
+ * The publication's entry for the table or for one above it, chosen as pgoutput does. A publication that also has the
+ * table's schema ignores the row filter. `to_jsonb` reads columns that older servers lack.
+ */
+const publishedSql = (oid: number, publication: string): string => `
+  SELECT to_jsonb(p)->>'pubgencols', r.names, r.has_filter, r.prrelid, p.oid
+  FROM pg_catalog.pg_publication p LEFT JOIN LATERAL (
+    SELECT prrelid, j->>'prqual' IS NOT NULL AS has_filter,
+      (SELECT json_agg(attname) FROM pg_catalog.pg_attribute
+        WHERE attrelid = prrelid AND attnum::text = ANY (regexp_split_to_array(j->>'prattrs', '[^0-9]+'))) AS names
+    FROM (SELECT ${oid}::oid, 0::int8
+        UNION ALL SELECT relid::oid, level
+          FROM pg_catalog.pg_partition_ancestors(${oid}) WITH ORDINALITY a (relid, level)) above (oid, level)
+      JOIN pg_catalog.pg_publication_rel e ON prrelid = above.oid AND prpubid = p.oid, to_jsonb(e) j
+    ORDER BY CASE WHEN p.pubviaroot THEN -level ELSE level END LIMIT 1) r ON true
+  WHERE pubname = ${quoteLiteral(publication)}`;
+
+const rowFilterSql = (oid: number, publicationOid: number): string => `
+  SELECT pg_catalog.pg_get_expr(prqual, prrelid)
+  FROM pg_catalog.pg_publication_rel JOIN pg_catalog.pg_class c ON c.oid = prrelid
+  WHERE prrelid = ${oid} AND prpubid = ${publicationOid}
+    AND NOT EXISTS (SELECT FROM pg_catalog.pg_publication_namespace
+      WHERE pnpubid = prpubid AND pnnspid = relnamespace)`;
+
+/**
+ * The table as the stream has it: the columns that the publication sends, and its row filter. Snapshots and comparisons
+ * read only this description. Without the publication, it is the whole table.
+ */
+export async function loadPublishedTable(query: Query, oid: number, publication: string): Promise<Table | null> {
+  const table = await loadTable(query, oid);
+  const [entry] = table === null ? [] : await query(publishedSql(Math.trunc(oid), publication));
+  if (table === null || entry === undefined) return table;
+  const [generatedMode, list, hasFilter, entryOid, publicationOid] = entry;
+  const listed = list ? (JSON.parse(list) as string[]) : null;
+  const isSent = ({ name, isGenerated, isVirtual }: Column): boolean =>
+    listed?.includes(name) ?? (!isGenerated || (generatedMode === "s" && !isVirtual));
+  const unpublished = table.columns.filter((column) => !isSent(column)).map(({ name }) => name);
+  const filters = hasFilter === "t" ? await query(rowFilterSql(Number(entryOid), Number(publicationOid))) : [];
+  return {
+    ...table,
+    columns: table.columns.filter(isSent),
+    // Different rows would share a part of the key.
+    keyColumns: table.keyColumns.some((name) => unpublished.includes(name)) ? [] : table.keyColumns,
+    rowFilter: filters[0]?.[0] ?? null,
+    unpublished,
+  };
 }
 
 /**
@@ -182,9 +237,10 @@ export async function loadTable(query: Query, oid: number): Promise<Table | null
 export async function describeRelation(
   query: Query,
   relation: Relation,
+  publication: string,
   earlierKey: readonly string[] = [],
 ): Promise<Table> {
-  const current = await loadTable(query, relation.oid);
+  const current = await loadPublishedTable(query, relation.oid, publication);
   const known = new Map(current?.columns.map((column) => [column.name, column]));
   const columns = relation.columns.map(
     (column): Column => ({
@@ -203,7 +259,9 @@ export async function describeRelation(
     relation.replicaIdentity === "d" &&
     identity.length > 0 &&
     (identity.length !== currentKey.length || identity.some((name) => !currentKey.includes(name)));
-  return { ...relation, columns, keyColumns: hasOtherKey ? identity : currentKey, ancestors: current?.ancestors };
+  const keyColumns = hasOtherKey ? identity : currentKey;
+  const { unpublished = [], isKeyDeferrable = false } = current ?? {};
+  return { ...relation, columns, keyColumns, unpublished, isKeyDeferrable };
 }
 
 /** The key, in the message's names. Never a part of it: different rows would share that, and a delete would hit all. */

@@ -9,7 +9,7 @@ import { sizeOf, typeNameOf } from "./types/source-type.ts";
 const TEXT_TYPES = ["text", "varchar", "bpchar", "char", "name", "citext"];
 
 function describeColumn(column: Column, types: TypeCatalog, config: EventConfig): ColumnDescription {
-  const { name, isNullable, isIdentity, defaultExpression } = column;
+  const { name, isNullable, isIdentity, isWithheld, defaultExpression } = column;
   const [resolved = null, modifier = -1] = resolveType(types, column.typeOid, column.typeModifier) ?? [];
   const type = fieldTypeOf(resolved, modifier, types, config);
   const declared = types.get(column.typeOid);
@@ -18,6 +18,7 @@ function describeColumn(column: Column, types: TypeCatalog, config: EventConfig)
     name,
     isNullable,
     isIdentity,
+    isWithheld,
     typeName: typeNameOf(column, types),
     type,
     length,
@@ -31,9 +32,9 @@ function describeColumn(column: Column, types: TypeCatalog, config: EventConfig)
 }
 
 export function describeTable(table: Table, types: TypeCatalog, config: EventConfig): TableDescription {
-  const { schema, name, keyColumns, ancestors } = table;
+  const { schema, name, keyColumns } = table;
   const columns = table.columns.map((column) => describeColumn(column, types, config));
-  return { schema, name, keyColumns, ancestors, columns };
+  return { schema, name, keyColumns, columns };
 }
 
 /** Tests whether a row has an enum label that was added later. PostgreSQL sends no Relation message for that. */

@@ -149,6 +149,12 @@ test("an array of times keeps microseconds", () => {
   expect(tableOf("_time").convert("{00:00:01.000002}")).toEqual([1_000_002]);
 });
 
+test("an interval of days is exact, and one of months is approximate only on request", () => {
+  const { convert } = tableOf("interval");
+  expect([convert("P30D"), convert("P3DT4.000007S")]).toEqual([2_592_000_000_000, 259_204_000_007]);
+  expect(tableOf("interval", { "interval.handling.mode": "numeric" }).convert("P1M")).toBe(2_629_800_000_000);
+});
+
 test("a column may be named __proto__", () => {
   expect(tableOf("text", {}, { name: "__proto__" }).convert("a")).toBe("a");
 });
@@ -157,6 +163,7 @@ describe.each([
   ["numeric", "NaN", "decimal.handling.mode"],
   ["_int4", "{{1},{2}}", "more than one dimension"],
   ["interval", "infinity", "infinite interval"],
+  ["interval", "P1M", "interval.handling.mode=string"],
 ])("a value that the schema of %s cannot hold", (type, text, reason) => {
   test("becomes null on request, with one warning", () => {
     const { convert, warnings } = tableOf(type, WARN);

@@ -20,9 +20,9 @@ export const EVENT_SETTINGS = {
   "money.fraction.digits": { type: "int", default: 2, min: 0, max: 18, doc: "The scale of money values." },
   "interval.handling.mode": {
     type: "string",
-    default: "numeric",
+    default: null,
     oneOf: ["numeric", "string"],
-    doc: "Writes intervals as approximate microseconds, or exactly as text.",
+    doc: "numeric writes intervals as approximate microseconds, and string exactly as text. By default they are exact microseconds, and one with months does not fit.",
   },
   "hstore.handling.mode": {
     type: "string",

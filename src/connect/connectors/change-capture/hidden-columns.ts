@@ -1,0 +1,274 @@
+/**
+ * Decides which rule applies to a column. A mask, a truncation or an exclusion belongs to the column, but the settings
+ * can only name it. So the source stores the former names that a rule has matched, and tests the rules against those
+ * too. No I/O: each database's source reports the migrations.
+ *
+ * Say `column.mask.with.4.chars=shop.users.card`, and `card` becomes `pan`, and then `users` becomes `people`. Two links
+ * are stored: `pan` of `users` was `card`, and `people` was `users`. The names of `shop.people.pan` are all combinations
+ * of the two tables and the two columns, and the rule matches one of them.
+ *
+ * A link does not depend on the stream's position, so it is as right for an old change as for a snapshot of the present
+ * table. It has an effect only while a rule matches the former name.
+ */
+import * as v from "valibot";
+import type { RawConfig } from "../../api/settings.ts";
+import { type ColumnRule, columnRules, hidesValues, type RuledColumn } from "./column-rules.ts";
+import { anyPattern, type NameTest } from "./patterns.ts";
+import type { RecordConfig } from "./record-settings.ts";
+import { idOf, qualifiedName, type TableName } from "./table-filter.ts";
+
+const matchedTableSchema = v.object({
+  schema: v.string(),
+  name: v.string(),
+  columns: v.array(v.string()),
+  /** In PostgreSQL: the table's oid, the number of each column, and whether it has partitions. */
+  oid: v.optional(v.number()),
+  numbers: v.optional(v.array(v.number())),
+  isPartitioned: v.optional(v.boolean()),
+});
+
+export const hiddenStateSchema = v.object({
+  /** The tables in which a rule hides a column, as they were last seen. */
+  matched: v.array(matchedTableSchema),
+  /** A table, and the tables whose rules it has: its former names, or those of its partition tree. */
+  tables: v.array(v.tuple([v.string(), v.array(v.string())])),
+  /** A table, one of its columns, and a former name of that column. */
+  columns: v.array(v.tuple([v.string(), v.string(), v.string()])),
+});
+
+export type MatchedTable = v.InferOutput<typeof matchedTableSchema>;
+export type HiddenState = v.InferOutput<typeof hiddenStateSchema>;
+
+/** The names that pt-online-schema-change and gh-ost give to the new copy of a table, and to the old table. */
+const MIGRATION_COPY = /^_+(.+)_(new|gho|old|del)$/;
+
+type ColumnLists = Pick<RecordConfig, "column.include.list" | "column.exclude.list">;
+
+interface ListTests {
+  readonly includes: NameTest | null;
+  readonly excludes: NameTest;
+}
+
+function listTests(lists: ColumnLists): ListTests {
+  const { "column.include.list": included, "column.exclude.list": excluded } = lists;
+  return {
+    includes: included ? anyPattern("column.include.list", included) : null,
+    excludes: anyPattern("column.exclude.list", excluded),
+  };
+}
+
+export class HiddenColumns {
+  /** Called after each change of `state`. */
+  onChange: () => void = () => {};
+  /** False if no setting hides a value, so that there is nothing to follow. */
+  readonly hasRules: boolean;
+  readonly #rules: readonly ColumnRule[];
+  readonly #lists: ListTests;
+  readonly #warn: (message: string) => void;
+  #matched = new Map<string, MatchedTable>();
+  #formerTables = new Map<string, string[]>();
+  /** By table: each column with a former name. */
+  #formerColumns = new Map<string, (readonly [column: string, former: string])[]>();
+
+  /** @throws ConfigError */
+  constructor(config: RecordConfig, raw: RawConfig, warn: (message: string) => void) {
+    this.#rules = columnRules(config, raw);
+    this.#lists = listTests(config);
+    this.#warn = warn;
+    this.hasRules =
+      this.#rules.some(({ setting }) => hidesValues(setting)) ||
+      Boolean(config["column.include.list"] || config["column.exclude.list"]);
+  }
+
+  /** For the offset. Undefined if there is nothing to store. */
+  get state(): HiddenState | undefined {
+    if (this.#matched.size + this.#formerTables.size + this.#formerColumns.size === 0) return undefined;
+    const columns = [...this.#formerColumns].flatMap(([table, links]) =>
+      links.map(([column, former]): [string, string, string] => [table, column, former]),
+    );
+    return { matched: this.matched, tables: [...this.#formerTables], columns };
+  }
+
+  restore({ matched, tables, columns }: HiddenState = { matched: [], tables: [], columns: [] }): void {
+    this.#matched = new Map(matched.map((table) => [idOf(table), table]));
+    this.#formerTables = new Map(tables.map(([table, formers]) => [table, [...formers]]));
+    this.#formerColumns = new Map();
+    for (const [table, column, former] of columns) this.#formerColumns.getOrInsert(table, []).push([column, former]);
+  }
+
+  get matched(): MatchedTable[] {
+    return [...this.#matched.values()];
+  }
+
+  lastSeen(table: TableName): MatchedTable | undefined {
+    return this.#matched.get(idOf(table));
+  }
+
+  /** Whether the column lists, or the given ones in their place, let the column into the records' values. */
+  includes(table: TableName, column: string, lists?: ColumnLists): boolean {
+    const { includes, excludes } = lists === undefined ? this.#lists : listTests(lists);
+    if (includes === null) return !this.#namesOf(table, column).some(excludes);
+    // An include list names what may be sent, so it gives nothing to a partition or to a renamed table.
+    const own = qualifiedName(table);
+    return this.#columnNames([own], column).every((name) => includes(`${own}.${name}`));
+  }
+
+  /** The first rule that matches the column. */
+  ruleOf(table: TableName, column: RuledColumn): ColumnRule | undefined {
+    const names = this.#namesOf(table, column.name);
+    return this.#rules.find(({ setting, part, test }) =>
+      hidesValues(setting) ? names.some(test) : test(`${qualifiedName(table)}.${column[part]}`),
+    );
+  }
+
+  hides(table: TableName, column: string): boolean {
+    return this.#hidingSetting(table, column) !== undefined || !this.includes(table, column);
+  }
+
+  /** `column` has, or may have, the values that the table had under the name `former`. */
+  columnRenamed(table: TableName, former: string, column: string): void {
+    const { includes } = this.#lists;
+    if (includes !== null && !this.includes(table, former) && this.includes(table, column)) {
+      const name = qualifiedName(table);
+      this.#warn(
+        `Column ${name}.${column} is left out, because it was ${name}.${former}, which column.include.list lacks. ` +
+          "To capture it, add that name too",
+      );
+      this.#linkColumn(table, former, column);
+    }
+    this.sameColumn(table, former, column);
+  }
+
+  /** As `columnRenamed`, where `other` may also be the later name. An include list therefore does not apply. */
+  sameColumn(table: TableName, other: string, column: string): void {
+    const setting = other === column ? undefined : this.#hidingSetting(table, other);
+    if (setting === undefined || setting === this.#hidingSetting(table, column)) return;
+    // With an include list, a link would also leave the column out if the list lacks the other name.
+    if (this.#lists.includes !== null && !this.includes(table, column) && !hidesValues(setting)) return;
+    this.#linkColumn(table, other, column);
+    this.#warnOfLink(setting, `${qualifiedName(table)}.${other}`, `${qualifiedName(table)}.${column}`);
+  }
+
+  /** `table` has, or may have, rows of `other`. `columns` are null if they are not known. */
+  sharesRows(table: TableName, other: TableName, columns: readonly string[] | null): boolean {
+    const [name, otherName] = [qualifiedName(table), qualifiedName(other)];
+    if (!this.hasRules || this.#tableNames(table).includes(otherName)) return false;
+    const gains = (column: string): boolean => {
+      const setting = this.#hidingSetting(other, column);
+      return setting !== undefined && setting !== this.#hidingSetting(table, column);
+    };
+    if (columns !== null && !columns.some(gains)) return false;
+    this.#formerTables.getOrInsert(name, []).push(otherName);
+    this.onChange();
+    return true;
+  }
+
+  tableRenamed(former: TableName, table: TableName, columns: readonly string[] | null): void {
+    if (this.sharesRows(table, former, columns) && columns !== null)
+      this.#warnOfLink("Each mask and exclusion", qualifiedName(former), qualifiedName(table));
+    for (const [column, formerColumn] of this.#formerColumns.get(qualifiedName(former)) ?? [])
+      if (this.#lists.includes !== null) this.columnRenamed(table, formerColumn, column);
+  }
+
+  /** Stores the table's columns if a rule hides one. Call it once the links to its earlier form are stored. */
+  see(table: MatchedTable): void {
+    if (!this.hasRules) return;
+    // An include list leaves out all columns of the tables that it does not name, and those have nothing to follow.
+    const isMatched =
+      table.columns.some((column) => this.hides(table, column)) &&
+      (this.#lists.includes === null || table.columns.some((column) => this.includes(table, column)));
+    if (!isMatched) this.forget(table);
+    else if (!Bun.deepEquals(this.lastSeen(table), table)) {
+      this.#matched.set(idOf(table), table);
+      this.onChange();
+    }
+  }
+
+  /** No table has this name now. Its links stay, because a table that takes the name may have its rows. */
+  forget(table: TableName): void {
+    if (this.#matched.delete(idOf(table))) this.onChange();
+  }
+
+  /** The stream has passed the drop of a partition. Without this, the links of old partitions would fill the offset. */
+  unlink(table: TableName): void {
+    const name = qualifiedName(table);
+    if (this.#formerTables.values().some((formers) => formers.includes(name))) return;
+    if ([this.#formerTables.delete(name), this.#formerColumns.delete(name)].includes(true)) this.onChange();
+  }
+
+  /**
+   * For a table that may have had migrations that the source cannot read, as after a lost position. A new column in
+   * the place of a hidden one may be that one. If the hidden one is gone and others have moved, any new column may be.
+   */
+  seeAfterUnknownChanges(table: MatchedTable): void {
+    const before = this.lastSeen(table)?.columns ?? [];
+    const added = table.columns.filter((column) => !before.includes(column));
+    const isOnlyRenamed =
+      before.length === table.columns.length &&
+      table.columns.every((column, at) => column === before[at] || added.includes(column));
+    for (const [at, former] of added.length === 0 ? [] : before.entries()) {
+      const isGone = !isOnlyRenamed && !table.columns.includes(former);
+      for (const column of added) if (isGone || column === table.columns[at]) this.sameColumn(table, former, column);
+    }
+    this.see(table);
+  }
+
+  /** As `seeAfterUnknownChanges`, for all tables. One that is gone may be any new one with nearly the same columns. */
+  seeAllAfterUnknownChanges(
+    tables: readonly MatchedTable[],
+    existed: (table: TableName) => boolean = () => false,
+  ): void {
+    const present = new Set(tables.map(idOf));
+    for (const gone of this.matched.filter((each) => !present.has(idOf(each)))) {
+      for (const table of tables.filter((each) => !this.lastSeen(each) && !existed(each))) {
+        const lacking = gone.columns.filter((column) => !table.columns.includes(column));
+        const hasOtherNames =
+          table.columns.length === gone.columns.length && lacking.every((column) => this.hides(gone, column));
+        if (!hasOtherNames && 2 * lacking.length >= gone.columns.length) continue;
+        this.tableRenamed(gone, table, gone.columns);
+        this.see({ ...table, columns: gone.columns });
+      }
+      this.forget(gone);
+    }
+    for (const table of tables) this.seeAfterUnknownChanges(table);
+  }
+
+  /** The exclude list, or else the mask or truncation, that applies to the column. */
+  #hidingSetting(table: TableName, column: string): string | undefined {
+    const names = this.#namesOf(table, column);
+    if (names.some(this.#lists.excludes)) return "column.exclude.list";
+    return this.#rules.find(({ setting, test }) => hidesValues(setting) && names.some(test))?.setting;
+  }
+
+  #linkColumn(table: TableName, former: string, column: string): void {
+    this.#formerColumns.getOrInsert(qualifiedName(table), []).push([column, former]);
+    this.onChange();
+  }
+
+  #warnOfLink(setting: string, former: string, name: string): void {
+    this.#warn(
+      `${setting} of ${former} now also applies to ${name}. Only the connector's offset stores that, ` +
+        "so add the new name to the setting before you reset the offsets",
+    );
+  }
+
+  #namesOf(table: TableName, column: string): string[] {
+    const tables = this.#tableNames(table);
+    return this.#columnNames(tables, column).flatMap((name) => tables.map((each) => `${each}.${name}`));
+  }
+
+  /** The loops of this and the next method also visit the names that they add. */
+  #tableNames(table: TableName): string[] {
+    const original = MIGRATION_COPY.exec(table.name)?.[1];
+    const names = new Set([qualifiedName(table), ...(original === undefined ? [] : [`${table.schema}.${original}`])]);
+    for (const name of names) for (const former of this.#formerTables.get(name) ?? []) names.add(former);
+    return [...names];
+  }
+
+  #columnNames(tables: readonly string[], column: string): string[] {
+    const links = tables.flatMap((table) => this.#formerColumns.get(table) ?? []);
+    const names = new Set([column]);
+    for (const name of names) for (const [later, former] of links) if (later === name) names.add(former);
+    return [...names];
+  }
+}

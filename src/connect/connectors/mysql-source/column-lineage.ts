@@ -1,0 +1,70 @@
+/** Tells `HiddenColumns` which names are those of one column, from the statements of the binlog. */
+import type { HiddenColumns } from "../change-capture/hidden-columns.ts";
+import type { TableName } from "../change-capture/table-filter.ts";
+import type { MysqlConnection } from "../mysql/connection.ts";
+import type { SchemaHistory } from "./schema/history.ts";
+import type { Clause } from "./sql/clauses.ts";
+import type { SchemaChange } from "./sql/statements.ts";
+import { isSameName } from "./table.ts";
+
+/** Call it once the history has the definitions. An offset of 1.0.0-rc.3 or earlier has only those. */
+export function seeDefinitions(hidden: HiddenColumns, history: SchemaHistory): void {
+  for (const { schema, name } of hidden.hasRules ? history.capturedTables : []) {
+    const columns = history.get({ schema, name })?.columns.map((column) => column.name);
+    if (columns !== undefined && !hidden.lastSeen({ schema, name })) hidden.see({ schema, name, columns });
+  }
+}
+
+/** Call it before a snapshot. The binlog may lack statements since the tables were last seen. */
+export async function seeCatalog(
+  hidden: HiddenColumns,
+  connection: MysqlConnection,
+  earlier: SchemaHistory,
+): Promise<void> {
+  if (!hidden.hasRules) return;
+  const rows = await connection.query<[string, string, string]>(
+    `SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME FROM information_schema.COLUMNS
+      WHERE TABLE_SCHEMA NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema') ORDER BY ORDINAL_POSITION`,
+  );
+  const tables = Map.groupBy(rows, ([schema, name]) => `${schema}\0${name}`).values();
+  hidden.seeAllAfterUnknownChanges(
+    Array.from(tables, (own) => {
+      const [schema, name] = own[0] as [string, string, string];
+      return { schema: String(schema), name: String(name), columns: own.map(([, , column]) => String(column)) };
+    }),
+    (table) => earlier.get(table) !== undefined,
+  );
+}
+
+/** Takes the changes of all tables, because a rename can bring one that is not captured into the captured ones. */
+export function followColumns(hidden: HiddenColumns, changes: readonly SchemaChange[]): void {
+  for (const change of hidden.hasRules ? changes : []) {
+    if (change.kind === "alter") followClauses(hidden, change.table, change.clauses ?? []);
+    else if (change.kind === "drop") hidden.forget(change.table);
+    else if (change.kind === "rename") {
+      const columns = hidden.lastSeen(change.table)?.columns ?? null;
+      hidden.tableRenamed(change.table, change.to, columns);
+      hidden.forget(change.table);
+      if (columns === null) hidden.forget(change.to);
+      else hidden.see({ ...change.to, columns });
+    }
+  }
+}
+
+/** The clauses of one statement all refer to the names from before it, so two of them can exchange names. */
+function followClauses(hidden: HiddenColumns, table: TableName, clauses: readonly Clause[]): void {
+  const renames = clauses.flatMap((clause) => {
+    if (clause.kind === "renameColumn") return { former: clause.name, name: clause.to };
+    return clause.kind === "change" ? { former: clause.name, name: clause.to.column.name } : [];
+  });
+  const isHidden = renames.map(({ former }) => hidden.hides(table, former));
+  for (const [at, { former, name }] of renames.entries()) if (isHidden[at]) hidden.columnRenamed(table, former, name);
+
+  const before = hidden.lastSeen(table)?.columns;
+  if (before === undefined) return;
+  const kept = before
+    .filter((column) => !clauses.some((clause) => clause.kind === "drop" && isSameName(clause.name, column)))
+    .map((column) => renames.find(({ former }) => isSameName(former, column))?.name ?? column);
+  const added = clauses.flatMap((clause) => (clause.kind === "add" ? clause.added.column.name : []));
+  hidden.see({ schema: table.schema, name: table.name, columns: [...new Set([...kept, ...added])] });
+}

@@ -1,0 +1,48 @@
+/** Masks stay with their columns, and cascades are followed although the catalog no longer shows them. */
+import { expect, test } from "bun:test";
+
+const TABLE = `CREATE TABLE x (id int PRIMARY KEY, card text, pin text, note text);
+  INSERT INTO x VALUES (1, 'secret', 'secret', 'open')`;
+const RENAMES = "ALTER TABLE x RENAME COLUMN card TO pan, CHANGE pin code text; RENAME TABLE x TO y";
+const RENAMED = { id: 1, pan: "***", note: "open" };
+
+const masksOf = ({ name }) => ({
+  "column.mask.with.3.chars": `${name}.x.card`,
+  "column.exclude.list": `${name}.x.pin`,
+});
+
+export function hidingTests(flavor: string, database): void {
+  test.each([
+    ["in the binlog", RENAMES, {}],
+    ["that a snapshot precedes", RENAMES, { "snapshot.mode": "always" }],
+    ["outside the binlog", `SET sql_log_bin = 0; ${RENAMES}; SET sql_log_bin = 1`, { "snapshot.mode": "always" }],
+  ])("masks and exclusions outlast renames %s", async (_, migration, settings) => {
+    const db = await database(TABLE);
+    const first = db.startAtDefaults(masksOf(db));
+    await first.streaming();
+    await first.stop();
+    await db.query(migration);
+    const source = db.startAtDefaults({ ...masksOf(db), ...settings }, first.offset);
+    expect((await source.take(1)).map(({ value }) => value.after)).toEqual([RENAMED]);
+  });
+
+  const PARENT = "CREATE TABLE parent (id int PRIMARY KEY)";
+  const DELETE = "DELETE FROM parent WHERE id = 1";
+  test.each([
+    ["whose key has since been dropped", PARENT, `${DELETE}; ALTER TABLE child DROP FOREIGN KEY up`],
+    ["that has since been renamed", PARENT, `${DELETE}; RENAME TABLE parent TO other`],
+    ...(flavor === "mariadb" ? [["with system versioning", `${PARENT} WITH SYSTEM VERSIONING`, DELETE]] : []),
+  ])("a delete cascades from a parent %s", async (_, parent, statements) => {
+    const db = await database(`${parent}; INSERT INTO parent VALUES (1), (2);
+      CREATE TABLE child (id int PRIMARY KEY, CONSTRAINT up FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE);
+      INSERT INTO child VALUES (1), (2)`);
+    const settings = { "table.include.list": `${db.name}.child` };
+    const first = db.startAtDefaults(settings);
+    await first.streaming();
+    await first.stop();
+    await db.query(statements);
+    const [{ key, value }] = await db.startAtDefaults(settings, first.offset).take(1);
+    // Since MySQL 9.6 the binlog has the delete. Otherwise a snapshot has the remaining row.
+    expect(["d 1", "r 2"]).toContain(`${value.op} ${key.id}`);
+  });
+}
