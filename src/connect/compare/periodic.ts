@@ -30,7 +30,7 @@ import { Postponed, type Source } from "./sides.ts";
 import { takesRequests } from "./snapshot-requests.ts";
 
 export interface ComparisonParts extends ComparedSink {
-  readonly herder: Pick<Herder, "connector" | "status" | "patch">;
+  readonly herder: Pick<Herder, "connector" | "offsets" | "patch" | "status">;
   /** A connector's config with its variables resolved. */
   resolve(connector: string): Promise<{ readonly raw: RawConfig; readonly redact: Redact }>;
 }
