@@ -1,7 +1,10 @@
 /** Saves the records of the current query, uncut, as JSON Lines or CSV. */
 
 import type { JSX } from "preact";
+import type { StoredRecord } from "../../../src/services/http/api-types.ts";
 import { isMaskHeader } from "../../../src/services/masking/marks.ts";
+import { SchemaExport } from "../../../src/services/replay/export-schemas.ts";
+import { request } from "../../lib/api.ts";
 import { plural } from "../../lib/format.ts";
 import { csvLines } from "../../lib/record-fields.ts";
 import { FormDialog, type Outcome } from "../../ui/dialog.tsx";
@@ -18,8 +21,8 @@ export function Export({ fields, ...choice }: Choice & { fields: readonly string
     >
       <p>
         Saves <strong>{choiceText(choice)}</strong>, the oldest first. Keys and values that are not text are base64, and
-        transactional records are marked. JSON Lines can be imported again. CSV has the chosen columns, and an
-        apostrophe before text that a spreadsheet would take for a formula or a number.
+        transactional records are marked. JSON Lines have the schemas, and can be imported into any cluster. CSV has the
+        chosen columns, and an apostrophe before text that a spreadsheet would take for a formula or a number.
       </p>
       <Select
         label="Format"
@@ -37,6 +40,15 @@ export function Export({ fields, ...choice }: Choice & { fields: readonly string
   );
 }
 
+async function jsonLines(records: readonly StoredRecord[], schemas: SchemaExport | null): Promise<string[]> {
+  const lines: string[] = [];
+  for (const { truncated: _, ...record } of records) {
+    const members = schemas?.membersOf(record) ?? null;
+    lines.push(`${JSON.stringify(members === null ? record : { ...record, ...(await members) })}\n`);
+  }
+  return lines;
+}
+
 /** `csvFields` is null for JSON Lines. */
 async function download(
   choice: Choice,
@@ -45,15 +57,17 @@ async function download(
   work: Work,
 ): Promise<Outcome> {
   const { records, gap, isAtLimit } = await collect(choice, count, work, "export");
-  const lines = csvFields
-    ? csvLines(records, csvFields)
-    : records.map(({ truncated: _, ...record }) => `${JSON.stringify(record)}\n`);
+  const isMasked = records.some(({ headers }) => headers.some(isMaskHeader));
+  const lacking: string[] = [];
+  // A masked export cannot be imported.
+  const schemas = isMasked ? null : new SchemaExport({ request }, choice.query.topic, (reason) => lacking.push(reason));
+  const lines = csvFields ? csvLines(records, csvFields) : await jsonLines(records, schemas);
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob(lines, { type: csvFields ? "text/csv" : "application/jsonl" }));
-  const isMasked = records.some(({ headers }) => headers.some(isMaskHeader));
   link.download = `${choice.query.topic}${isMasked ? ".masked" : ""}.${csvFields ? "csv" : "jsonl"}`;
   link.click();
   URL.revokeObjectURL(link.href);
   const exported = `Exported ${plural(records.length, "record")}`;
+  if (gap === null && lacking.length > 0) return { caveat: `${exported}, but not all their schemas: ${lacking[0]}.` };
   return gap === null ? exported + limitNote(isAtLimit) : { caveat: `${exported}, but not all: ${gap}.` };
 }

@@ -1,12 +1,16 @@
 /** The topic that a dialog produces to, over the gateway's routes. */
 import type { Page, PartitionInfo, ProduceBody, TopicSummary } from "../../../src/services/http/api-types.ts";
-import { formerPartition, type Replayed } from "../../../src/services/replay/record-file.ts";
-import type { ReplayTarget } from "../../../src/services/replay/target.ts";
+import { formerPartition, type Replayed, replayed } from "../../../src/services/replay/record-file.ts";
+import { chunksOf } from "../../../src/services/replay/replay.ts";
+import type { DecodedField, ReplayTarget } from "../../../src/services/replay/target.ts";
 import { ApiError, hasCode, request, topicPath } from "../../lib/api.ts";
 import { produce } from "../../lib/produce.ts";
-import { search } from "../../lib/search.ts";
+import { recordAt, search } from "../../lib/search.ts";
 import type { Work } from "./collect.ts";
 import { scannedText } from "./search-status.tsx";
+
+/** Of the body of a request that is not for producing. */
+const BODY_BYTES_MAX = 1_000_000;
 
 export function replayTarget(topic: TopicSummary, work: Work, purpose: "import" | "replay"): ReplayTarget {
   const { name, partitions } = topic;
@@ -30,6 +34,23 @@ export function replayTarget(topic: TopicSummary, work: Work, purpose: "import" 
         if (hasCode(failure as Error, "TOPIC_AUTHORIZATION_FAILED")) return false;
         throw failure;
       }
+    },
+    async recordAt(source, partition, offset) {
+      const found = await recordAt(source, partition, offset, { format: "base64" }, { signal: work.signal }).catch(
+        (failure: Error) => (hasCode(failure, "UNKNOWN_TOPIC_OR_PARTITION") ? null : Promise.reject(failure)),
+      );
+      return found && replayed(found);
+    },
+    registry: async () => ({ request }),
+    async checkDecoded(all) {
+      const bytesOf = (item: object): number => new TextEncoder().encode(JSON.stringify(item)).length;
+      const fitting = all.filter((field) => bytesOf(field) < BODY_BYTES_MAX);
+      const path = `${topicPath(name)}/records/validate`;
+      for (const fields of chunksOf(fitting, bytesOf)) {
+        const { mismatch } = await request<{ mismatch: number | null }>("POST", path, { fields }, work.signal);
+        if (mismatch !== null) return { mismatch: all.indexOf(fields[mismatch] as DecodedField), skipped: 0 };
+      }
+      return { mismatch: null, skipped: all.length - fitting.length };
     },
     async produce(records) {
       const results = await produce(topic, { format: "base64", records } as ProduceBody, purpose);

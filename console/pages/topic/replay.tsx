@@ -1,4 +1,4 @@
-/** Produces records again, byte for byte: those of a file, or those of another topic. */
+/** Produces records again: those of a file, or those of another topic. */
 
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
@@ -38,7 +38,8 @@ export function Import({ topic }: { topic: TopicSummary }): JSX.Element {
   return (
     <FormDialog title="Import JSON Lines" action="Import" submit={submit}>
       <p>
-        Produces the records of an export, or of <code>odradek search</code>, to <strong>{topic.name}</strong>.
+        Produces the records of an export, or of <code>odradek search</code>, to <strong>{topic.name}</strong>. Their
+        schemas are registered here where needed.
       </p>
       <label class="field">
         <span>File</span>
@@ -146,6 +147,7 @@ async function run({ target, records, values, purpose, note = "" }: Job, work: W
     keepsPartitions: Boolean(values.partitions),
     keepsTimestamps: Boolean(values.timestamps),
     includesUncommitted: Boolean(values.uncommitted),
+    isFromFile: purpose === "import",
   };
   await replay(replayTarget(target, work, purpose), records, chosen, tally);
   return `${purpose === "import" ? "Imported" : "Sent"} ${tallyText(tally, target.name)}${note}`;

@@ -1,6 +1,7 @@
 /** Finds the schema registry of the cluster that a command connects to. */
 import { hash } from "node:crypto";
 import { messageOf } from "../../../base/message-of.ts";
+import { code } from "../../../protocol/errors.ts";
 import { RelayHttp } from "../../../protocol/own/messages/relay-http.ts";
 import { SCHEMAS } from "../../broker/metadata/topic-names.ts";
 import type { Client } from "../../client/client.ts";
@@ -22,12 +23,13 @@ export async function clusterRegistry(context: ToolContext): Promise<Map<string,
 
 /**
  * The registry of a cluster without authentication, such as the node of `npm start`, which a command reaches over its
- * Kafka connection. Null if the cluster has no schemas, or serves no registry.
+ * Kafka connection. Null if it serves no registry, and without `mayBeEmpty` if it has no schemas.
  */
-export async function openRegistry(client: Client): Promise<Map<string, string> | null> {
+export async function openRegistry(client: Client, mayBeEmpty = false): Promise<Map<string, string> | null> {
   const { brokers, topics } = await client.retry(() => client.metadata([SCHEMAS]));
   const nodeId = brokers[0]?.nodeId;
-  if (nodeId === undefined || topics[0]?.errorCode !== 0) return null;
+  const isEmpty = topics[0]?.errorCode === code("UNKNOWN_TOPIC_OR_PARTITION");
+  if (nodeId === undefined || (isEmpty ? !mayBeEmpty : topics[0]?.errorCode !== 0)) return null;
   const relays = async (): Promise<boolean> =>
     (await isOdradek(client, nodeId)) && (await relay(client, nodeId, new Request("http://localhost/"))).ok;
   // A node without the relay closes the connection.

@@ -5,7 +5,7 @@ import type { SearchProgress, SearchQuery, SearchSummary } from "../../services/
 import type { ToolContext } from "../frame/context.ts";
 import { connectionOptions, tool } from "../frame/tool.ts";
 import { filterOptions, filterQuery } from "./common/search-filters.ts";
-import { registryOptions } from "./common/topic-registry.ts";
+import { registryOptions, schemasOf } from "./common/topic-registry.ts";
 import { filterWarning, openSearch } from "./common/topic-search.ts";
 
 const INTERRUPTED = 130;
@@ -36,8 +36,12 @@ export const command = tool({
       direction: options["newest-first"] ? "backward" : "forward",
     } as SearchQuery;
     const client = await context.connect(options, { defaults: [["client.id", "odradek-search"]] });
-    const search = await openSearch(context, client, options, query);
-    for await (const lines of search.run()) {
+    const schemas = await schemasOf(options, context, async () => client);
+    const search = await openSearch(context, client, options, query, schemas);
+    for await (const found of search.run()) {
+      const lines = [...found];
+      for (let at = 0; at < lines.length && schemas.hasNew(); at++)
+        lines[at] = await schemas.withSchemas(lines[at] as string);
       if (lines.length > 0) context.print(lines.map(withoutControls).join("\n"));
       await context.io.flush();
       if (context.io.isTerminal.stderr) context.progress(progressText(search.progress));

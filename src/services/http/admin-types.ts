@@ -1,6 +1,8 @@
 /** The types of the routes for daily administration. They follow the rules of api-types.ts, which includes them. */
+
 import type { Preset } from "../../../protocol/acl-presets.ts";
 import type { SpaceOutlook } from "../../../protocol/own/messages/space-report.ts";
+import type { DecodedField } from "../replay/target.ts";
 import type { Acl, Page, PageQuery, Setting, TopicPartition, TotalLag } from "./api-types.ts";
 
 /** Averages of the last 15 seconds. */
@@ -255,6 +257,10 @@ export interface Samples {
 
 export interface AdminRoutes {
   "GET /api/v1/topics/:topic/samples": { response: Samples };
+  "POST /api/v1/topics/:topic/records/validate": {
+    body: { readonly fields: readonly DecodedField[] };
+    response: { readonly mismatch: number | null };
+  };
   "GET /api/v1/cluster/stalled-groups": { query: PageQuery; response: Page<{ readonly id: string }> };
   "GET /api/v1/topics/:topic/groups": { query: PageQuery; response: Page<TopicGroup> };
   "GET /api/v1/brokers/:broker/space": { response: { readonly items: readonly BrokerSpace[] } };

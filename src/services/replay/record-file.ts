@@ -1,8 +1,16 @@
 /** The lines of an export, which are also those of `odradek search`, as records to produce. */
 
 import { fromBase64, toBase64 } from "../../../base/base64.ts";
+import { type ExportedSchema, isExportedSchema, type RecordPart } from "../foreign-schemas/exported-schema.ts";
 import { originPrefixes } from "../masking/dead-letter-headers.ts";
 import { isMaskHeader } from "../masking/marks.ts";
+import type { Decoded } from "../search/types.ts";
+
+/** What a line says of a key or value besides its bytes. */
+export interface ExportedPart {
+  readonly decoded: Decoded | undefined;
+  readonly schema: ExportedSchema | undefined;
+}
 
 /** With everything in base64. */
 export interface Replayed {
@@ -11,9 +19,12 @@ export interface Replayed {
   readonly headers: readonly { readonly key: string; readonly value: string | null }[];
   readonly topic?: string;
   readonly partition: number | undefined;
+  readonly offset?: number | undefined;
   readonly timestamp: number | undefined;
   /** Not aborted, and not in a transaction whose end is unknown. */
   readonly isCommitted: boolean;
+  /** Only for a line of a file that has a decoded key or value, or a schema. */
+  readonly exported?: { readonly line: number } & Readonly<Record<RecordPart, ExportedPart>>;
 }
 
 const isObject = (value: unknown): value is Record<string, unknown> =>
@@ -34,10 +45,9 @@ function integerOf(name: string, value: unknown): number | undefined {
 }
 
 /** @throws Error with the reason, as the end of a sentence */
-export function replayed(record: unknown): Replayed {
-  if (!isObject(record) || !("value" in record)) throw new Error("it is not an object with a value");
-  if (record.truncated === true) throw new Error("the record is truncated");
-  const { headers = [], transaction = "committed" } = record;
+export function contentOf(line: object): Pick<Replayed, "key" | "value" | "headers"> {
+  const record = line as Record<string, unknown>;
+  const { headers = [] } = record;
   if (!Array.isArray(headers)) throw new Error("its headers are not a list");
   return {
     key: base64Of("key", record.key, record.keyEncoding),
@@ -47,8 +57,22 @@ export function replayed(record: unknown): Replayed {
       if (isMaskHeader({ key: header.key })) throw new Error("the record comes from a masked view");
       return { key: header.key, value: base64Of("header", header.value, header.encoding) };
     }),
+  };
+}
+
+/** @throws Error with the reason, as the end of a sentence */
+export function replayed(record: unknown): Replayed {
+  if (!isObject(record) || !("value" in record)) throw new Error("it is not an object with a value");
+  if (record.truncated === true) throw new Error("the record is truncated");
+  const { transaction = "committed" } = record;
+  const { key, value, headers } = contentOf(record);
+  return {
+    key,
+    value,
+    headers,
     ...(typeof record.topic === "string" && { topic: record.topic }),
     partition: integerOf("partition", record.partition),
+    offset: typeof record.offset === "number" ? record.offset : undefined,
     timestamp: integerOf("timestamp", record.timestamp),
     isCommitted: transaction === "committed",
   };
@@ -66,11 +90,27 @@ export function formerPartition(record: Replayed, topic: string): number | undef
   return bytes.length === 4 ? bytes.reduce((number, byte) => number * 256 + byte, 0) : undefined;
 }
 
+function exportedPart(part: RecordPart, decoded: unknown, schema: unknown): ExportedPart {
+  const isDecoded = isObject(decoded) && typeof decoded.format === "string" && typeof decoded.text === "string";
+  if (decoded != null && !isDecoded) throw new Error(`its ${part}Decoded is not as it was exported`);
+  if (schema != null && !isExportedSchema(schema)) throw new Error(`its ${part}Schema is not as it was exported`);
+  return { decoded: decoded ?? undefined, schema: schema ?? undefined } as ExportedPart;
+}
+
+function recordInLine(text: string, line: number): Replayed {
+  const parsed = JSON.parse(text);
+  const record = replayed(parsed);
+  const { keyDecoded, valueDecoded, keySchema, valueSchema } = parsed;
+  if ((keyDecoded ?? valueDecoded ?? keySchema ?? valueSchema ?? null) === null) return record;
+  const [key, value] = [exportedPart("key", keyDecoded, keySchema), exportedPart("value", valueDecoded, valueSchema)];
+  return { ...record, exported: { line, key, value } };
+}
+
 /** @throws Error that names the first bad line */
 export function parseRecordFile(text: string): Replayed[] {
   return text.split("\n").flatMap((line, index) => {
     try {
-      return line.trim() === "" ? [] : replayed(JSON.parse(line));
+      return line.trim() === "" ? [] : recordInLine(line, index + 1);
     } catch (cause) {
       const reason = cause instanceof SyntaxError ? "it is not JSON" : (cause as Error).message;
       throw new Error(`Line ${index + 1} cannot be imported: ${reason}. Nothing was imported.`);

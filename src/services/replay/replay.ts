@@ -1,10 +1,12 @@
-/** Produces records again, byte for byte: the console's Import and Send to topic, and `odradek replay`. */
+/** Produces records again: the console's Import and Send to topic, and `odradek replay`. */
 import { messageOf } from "../../../base/message-of.ts";
-import { plural } from "../../../base/text.ts";
+import { firstNames, plural } from "../../../base/text.ts";
 import type { TopicConfigs } from "../search/key-deletion.ts";
 import { EXPIRY_MARGIN_MS } from "../topic-policies/retention-threats.ts";
 import { placeRecords } from "./placement.ts";
+import { withJobs } from "./queue-letters.ts";
 import type { Replayed } from "./record-file.ts";
+import { withTargetSchemas } from "./schemas.ts";
 import type { OutgoingRecord, ReplayTarget } from "./target.ts";
 
 const REQUEST_RECORDS_MAX = 1_000;
@@ -17,6 +19,10 @@ export interface ReplayOptions {
   readonly keepsTimestamps: boolean;
   /** Also aborted records, and those of open transactions. */
   readonly includesUncommitted: boolean;
+  /** The records may be from another cluster. */
+  readonly isFromFile?: boolean;
+  /** No schema is registered. The target must not store the records either. */
+  readonly isDryRun?: boolean;
 }
 
 /** A replay adds to it as it goes, so it is also right after a failure, and several replays can share one. */
@@ -27,9 +33,20 @@ export interface ReplayTally {
   /** Aborted or open. */
   leftOut: number;
   unsearchedKeys: number;
+  /** The subjects that have got a schema of the file. */
+  subjects: readonly string[];
+  /** What was not checked, as parts of a sentence. */
+  unchecked: readonly string[];
 }
 
-export const newTally = (): ReplayTally => ({ stored: 0, unknown: 0, leftOut: 0, unsearchedKeys: 0 });
+export const newTally = (): ReplayTally => ({
+  stored: 0,
+  unknown: 0,
+  leftOut: 0,
+  unsearchedKeys: 0,
+  subjects: [],
+  unchecked: [],
+});
 
 const count = (value: number): string => value.toLocaleString("en-US");
 
@@ -49,7 +66,13 @@ export async function replay(
   const ofTotal = isLast ? ` of ${count(storedBefore + wanted.length)}` : "";
   tally.leftOut += all.length - wanted.length;
   try {
-    for (const chunk of chunksOf(await outgoing(target, wanted, options, tally))) {
+    let records: readonly Replayed[] = wanted;
+    if (options.isFromFile) {
+      const outcome = await withTargetSchemas(target, records, options.isDryRun === true);
+      ({ records, subjects: tally.subjects, unchecked: tally.unchecked } = outcome);
+    }
+    records = await withJobs(target, records, options.isFromFile === true);
+    for (const chunk of chunksOf(await outgoing(target, records, options, tally))) {
       if (target.signal.aborted) throw new ReplayCancelled("The replay was cancelled.");
       target.setStatus(`Produced ${count(tally.stored)}${ofTotal}`);
       tally.unknown = chunk.length;
@@ -73,13 +96,16 @@ export async function replay(
 }
 
 /** Follows "Sent" or "Imported". */
-export function tallyText({ stored, leftOut, unsearchedKeys: keys }: ReplayTally, topic: string): string {
+export function tallyText(tally: ReplayTally, topic: string): string {
+  const { stored, leftOut, unsearchedKeys: keys, subjects, unchecked } = tally;
   return [
     `${count(stored)} record${plural(stored)} to ${topic}`,
     ...(leftOut > 0 ? [`left out ${count(leftOut)} aborted or open`] : []),
     ...(keys > 0
       ? [`${count(keys)} key${plural(keys)} went by Java's hash, because not all of the topic was searched`]
       : []),
+    ...(subjects.length > 0 ? [`with new schemas in ${firstNames(subjects)}`] : []),
+    ...unchecked,
   ].join("; ");
 }
 
@@ -113,11 +139,15 @@ async function outgoing(
   }));
 }
 
-function* chunksOf<Item>(items: readonly Item[]): Generator<Item[]> {
+/** Each fits a request to the gateway, unless it has one item. */
+export function* chunksOf<Item>(
+  items: readonly Item[],
+  sizeOf = (item: Item): number => JSON.stringify(item).length,
+): Generator<Item[]> {
   let chunk: Item[] = [];
   let length = 0;
   for (const item of items) {
-    const size = JSON.stringify(item).length;
+    const size = sizeOf(item);
     if (chunk.length === REQUEST_RECORDS_MAX || (chunk.length > 0 && length + size > REQUEST_LENGTH_MAX)) {
       yield chunk;
       [chunk, length] = [[], 0];

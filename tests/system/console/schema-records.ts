@@ -1,7 +1,8 @@
-/** The produce form with a schema of the registry. */
+/** The produce form, Export and Import with a schema of the registry. */
 import { expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
 import { RegistryClient } from "../../../src/common/schemas/codec/registry-client.ts";
-import { button, dialog, sees, submit, withPage } from "../../harness/browser.ts";
+import { button, dialog, field, sees, submit, withPage } from "../../harness/browser.ts";
 
 export function schemaRecordFlows(site) {
   test("a value is typed as JSON, encoded by the topic's schema, and edited as JSON again", async () => {
@@ -27,5 +28,29 @@ export function schemaRecordFlows(site) {
     await consumer.disconnect();
     const prefix = `00${id.toString(16).padStart(8, "0")}`;
     expect(messages.map(({ value }) => value.toString("hex"))).toEqual([`${prefix}8280808080808020`, `${prefix}02`]);
+  });
+
+  test("an export has its schema, and an import from another cluster writes this one's id", async () => {
+    await site().createTopic("reencoded", 1);
+    await withPage(`${site().url}/topics/encoded`, async (page) => {
+      await button(page, "Export").click();
+      const [download] = await Promise.all([page.waitForEvent("download"), submit(page, "Download")]);
+      // In the other cluster, the field has another name.
+      const text = readFileSync(await download.path(), "utf8").replaceAll('\\"id\\"', '\\"n\\"');
+      const choose = (content) =>
+        field(page, "File").setInputFiles({ name: "a.jsonl", mimeType: "text/plain", buffer: Buffer.from(content) });
+      await page.goto("/topics/reencoded");
+      await button(page, "Import").click();
+      await choose(text.replace(':1}"', ':2}"'));
+      await button(dialog(page), "Import").click();
+      await sees(dialog(page), "Line 2 cannot be imported: its valueDecoded is not what its value holds");
+      await choose(text);
+      await submit(page, "Import");
+      await sees(page, "Imported 2 records to reencoded");
+    });
+    const { id } = await new RegistryClient({ url: site().url }).version("reencoded-value", "latest");
+    const { consumer, messages } = await site().consume("reencoded-checker", "reencoded", 2);
+    await consumer.disconnect();
+    expect(messages.map(({ value }) => value.readInt32BE(1))).toEqual([id, id]);
   });
 }

@@ -41,8 +41,9 @@ export async function openSearch(
   client: Client,
   options: RegistryValues & { readonly topic: string },
   query: SearchQuery,
+  given?: SchemaDecoders,
 ): Promise<Search> {
-  const schemas = await schemasOf(options, context, async () => client);
+  const schemas = given ?? (await schemasOf(options, context, async () => client));
   const interrupt = new AbortController();
   const search = await searchTopic(context, client, options.topic, query, { schemas, signal: interrupt.signal });
   context.io.onInterrupt(() => interrupt.abort());

@@ -9,6 +9,7 @@ import { recordLine } from "../../../services/search/record-line.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { CommandFailed } from "../../frame/tool.ts";
 import { ByteSink } from "../../kafka-scripts/formatters/byte-sink.ts";
+import type { TopicSchemas } from "../common/topic-registry.ts";
 
 export interface PrintFormat {
   readonly json: boolean;
@@ -22,14 +23,17 @@ export class RecordPrinter {
   readonly #context: ToolContext;
   readonly #format: PrintFormat;
   readonly #schemas: SchemaDecoders | null;
+  /** Only for lines of JSON, which carry their schemas. */
+  readonly #exported: TopicSchemas | null;
   readonly #decoder: Decoder;
   readonly #sink = new ByteSink();
 
   /** Without `schemas`, records are printed as they are stored. */
-  constructor(context: ToolContext, topic: string, schemas: SchemaDecoders | null, format: PrintFormat) {
+  constructor(context: ToolContext, topic: string, schemas: TopicSchemas | null, format: PrintFormat) {
     this.#context = context;
     this.#format = format;
     this.#schemas = schemas && withoutSkipping(schemas);
+    this.#exported = format.json ? schemas : null;
     this.#decoder = new Decoder(topic, {}, this.#schemas);
   }
 
@@ -40,7 +44,8 @@ export class RecordPrinter {
       for (let index = 0; index < records.length;) {
         const start = sink.length;
         try {
-          this.#add(records[index] as ConsumerRecord);
+          const adding = this.#add(records[index] as ConsumerRecord);
+          if (adding !== null) await adding;
           index++;
         } catch (cause) {
           sink.length = start;
@@ -54,11 +59,15 @@ export class RecordPrinter {
     }
   }
 
-  #add(record: ConsumerRecord): void {
+  /** Null unless it has to wait for the text of a schema. */
+  #add(record: ConsumerRecord): Promise<void> | null {
     const { json, keySeparator } = this.#format;
     const sink = this.#sink;
-    if (json) this.#text(recordLine(record, this.#schemas === null ? {} : this.#decoder.annotate(record), {}));
-    else {
+    if (json) {
+      const line = recordLine(record, this.#schemas === null ? {} : this.#decoder.annotate(record), {});
+      if (this.#exported?.hasNew()) return this.#addWithSchemas(this.#exported, line);
+      this.#text(line);
+    } else {
       if (keySeparator !== undefined) {
         this.#part(record, "key");
         sink.text(keySeparator);
@@ -66,6 +75,12 @@ export class RecordPrinter {
       this.#part(record, "value");
     }
     sink.bytes(NEWLINE);
+    return null;
+  }
+
+  async #addWithSchemas(schemas: TopicSchemas, line: string): Promise<void> {
+    this.#text(await schemas.withSchemas(line));
+    this.#sink.bytes(NEWLINE);
   }
 
   /** A pipe gets the stored bytes unless they have a schema. Only a terminal gets a guess of their format. */

@@ -7,6 +7,7 @@ import { partitionsOf } from "../../../client/admin/topics.ts";
 import type { Client } from "../../../client/client.ts";
 import { isRetriable } from "../../../client/errors.ts";
 import { decodeText } from "../../../common/files/encoding.ts";
+import type { RegistryClient } from "../../../common/schemas/codec/registry-client.ts";
 import { parseRecordFile, type Replayed, replayed } from "../../../services/replay/record-file.ts";
 import { expiringCount, newTally, ReplayCancelled, replay, tallyText } from "../../../services/replay/replay.ts";
 import type { OutgoingRecord, ReplayTarget } from "../../../services/replay/target.ts";
@@ -18,8 +19,8 @@ import { onInterrupt } from "../../kafka-scripts/console-io/common.ts";
 import { acknowledgedProducer } from "../common/acknowledged-producer.ts";
 import { openTransactionWarner } from "../common/open-transactions.ts";
 import { filterOptions, filterQuery } from "../common/search-filters.ts";
-import { registryOptions, schemasOf } from "../common/topic-registry.ts";
-import { filterWarning, requireTopic, searchGap, searchTopic } from "../common/topic-search.ts";
+import { registryOf, registryOptions, schemasOf } from "../common/topic-registry.ts";
+import { filterWarning, findTopic, requireTopic, searchGap, searchTopic } from "../common/topic-search.ts";
 
 /** A larger replay is read and sent in parts of this size. */
 const PART_RECORDS = 100_000;
@@ -56,7 +57,7 @@ export const command = tool({
     const file = options.file === undefined ? null : await readFile(options, context);
     const interrupt = new AbortController();
     const signalExitCode = onInterrupt(context, () => interrupt.abort());
-    const target = await targetOf(client, to, interrupt.signal, context);
+    const target = await targetOf(client, options, interrupt.signal, context);
     const source = options.topic === undefined ? null : await requireTopic(client, options.topic);
     const read =
       source === null
@@ -68,6 +69,8 @@ export const command = tool({
       keepsPartitions: options["keep-partitions"],
       keepsTimestamps: options["keep-timestamps"],
       includesUncommitted: false,
+      isFromFile: file !== null,
+      isDryRun,
     };
     const tally = newTally();
     const stop = (reason: string): never => {
@@ -101,11 +104,12 @@ export const command = tool({
       const endOf = offsetsOf(summary.cursor, source.name, source.topicId);
       warnOfTransactions(({ partition }) => endOf(partition));
     }
-    const { stored: records, leftOut, unsearchedKeys } = tally;
+    const { stored: records, leftOut, unsearchedKeys, subjects, unchecked } = tally;
     const cursor = isDryRun || search === null ? undefined : rewound(search.cursor, unsent);
     if (options.json) {
       const counts = { records, leftOut, withoutFilterResult: summary?.failed?.records ?? 0, unsearchedKeys };
-      context.printJson({ to, ...counts, dryRun: isDryRun, interrupted, cursor });
+      const schemas = { ...(subjects.length > 0 && { subjects }), ...(unchecked.length > 0 && { unchecked }) };
+      context.printJson({ to, ...counts, ...schemas, dryRun: isDryRun, interrupted, cursor });
     } else {
       context.print(
         `${interrupted ? "Interrupted. " : ""}${isDryRun ? "Would send" : "Sent"} ${tallyText(tally, to)}.`,
@@ -209,10 +213,16 @@ async function checkExpiry(
 
 async function targetOf(
   client: Client,
-  name: string,
+  options: Options,
   signal: AbortSignal,
   context: ToolContext,
 ): Promise<ReplayTarget> {
+  const name = options.to;
+  let opened: Promise<RegistryClient | null> | undefined;
+  const registry = (): Promise<RegistryClient | null> => {
+    opened ??= registryOf(options, context, async () => client, true);
+    return opened;
+  };
   const { partitions } = await requireTopic(client, name);
   const producer = await acknowledgedProducer(client, name, context);
   const bytes = (base64: string | null): Buffer | null => (base64 === null ? null : Buffer.from(base64, "base64"));
@@ -246,6 +256,23 @@ async function targetOf(
         if (failure instanceof KafkaError && failure.error === "TOPIC_AUTHORIZATION_FAILED") return false;
         throw failure;
       }
+    },
+    async recordAt(topic, partition, offset) {
+      if (partition >= ((await findTopic(client, topic))?.partitions.length ?? 0)) return null;
+      const query = { partition, offset, limit: 1, format: "base64", isolation: "read_uncommitted" } as const;
+      const search = await searchTopic(context, client, topic, query, { signal });
+      const [line = "{}"] = (await Array.fromAsync(search.run())).flat();
+      const found = JSON.parse(line);
+      if (found.offset === offset) return replayed(found);
+      const gap = searchGap(search.summary);
+      if (gap !== null) throw new Error(gap);
+      return null;
+    },
+    registry,
+    async checkDecoded(fields) {
+      const { firstMismatch } = await import("../../../services/replay/decoded-check.ts");
+      const mismatch = await firstMismatch(fields, { find: async (key) => (await registry())?.find(key) ?? null });
+      return { mismatch, skipped: 0 };
     },
     async produce(records) {
       const failures = await Promise.all(records.map(send));

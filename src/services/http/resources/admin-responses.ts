@@ -144,6 +144,7 @@ export const adminResponses: {
   }),
   "GET /api/v1/brokers/:broker/settings": page(setting),
   "PATCH /api/v1/brokers/:broker/settings": nothing,
+  "POST /api/v1/topics/:topic/records/validate": object({ mismatch: nullable(integer) }),
   "GET /api/v1/topics/:topic/samples": object<Admin.Samples>({ key: sample, value: sample }),
   "GET /api/v1/cluster/stalled-groups": page(object<{ readonly id: string }>({ id: text })),
   "GET /api/v1/users": page(user),

@@ -5,12 +5,14 @@ import type { KafkaError } from "../../../../protocol/errors.ts";
 import { badRequest, bodyOf, statusOf } from "../../../common/http/errors.ts";
 import { Capacity, limits } from "../../../common/http/limits.ts";
 import { listJson, sendPieces } from "../../../common/http/response.ts";
+import type { SchemaKey } from "../../../common/schemas/codec/framing.ts";
 import { readsMasked } from "../../masking/views.ts";
 import { CURSOR_PATTERN } from "../../search/cursor.ts";
 import { decodeAsChoices } from "../../search/decode/choices.ts";
 import type { Produced, RecordsQuery } from "../api-types.ts";
 import { describeTopic } from "../kafka/partitions.ts";
 import type { Session } from "../kafka/session.ts";
+import { openSchemas } from "../records/decoders.ts";
 import { produceRecords } from "../records/produce.ts";
 import { scanBody } from "../records/produce-body.ts";
 import type { RecordResult } from "../records/produce-results.ts";
@@ -55,6 +57,20 @@ const produce = {
     },
     ["records"],
   ),
+};
+
+const decodedField = object({ bytes: text, header: headerValue, format: text, text }, [
+  "bytes",
+  "header",
+  "format",
+  "text",
+]);
+
+const validate = {
+  summary: "Find the first key or value of an import that does not decode to its text",
+  isSliced: true,
+  authorize: (session: Session, topic: string) => session.require("DESCRIBE", "TOPIC", topic),
+  body: object({ fields: { type: "array", items: decodedField, maxItems: limits.pageItems } }, ["fields"]),
 };
 
 const decodeAs = oneOf(...decodeAsChoices);
@@ -111,6 +127,13 @@ export const records: Resource = async (app) => {
     else if (results.writtenCount < results.count) reply.code(207);
     const offsets = listJson("offsets", results.count, (index) => offsetOf(results.at(index)), failed?.body ?? {});
     return sendPieces(reply.type("application/json; charset=utf-8"), offsets);
+  });
+
+  route(app, `POST ${RECORDS_PATH}/validate`, validate, async ({ session, work: { slices }, name, body }) => {
+    const { firstMismatch } = await import("../../replay/decoded-check.ts");
+    const source = { find: async (key: SchemaKey) => (await openSchemas(session, name)).find(key) };
+    const pause = () => (slices.hasTime() ? null : new Promise<void>((resume) => slices.later(resume, true)));
+    return { mismatch: await firstMismatch(body.fields, source, pause) };
   });
 
   route(app, `GET ${RECORDS_PATH}`, read, async ({ work, name, query, request, reply }) => {
