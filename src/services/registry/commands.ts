@@ -1,6 +1,7 @@
 /** The changes that clients can ask for. Each is a function from the state to records and a response; no I/O. */
 import { deleteSubject, deleteVersion, requireUnreferenced } from "./deletion.ts";
 import { RegistryError } from "./errors.ts";
+import { type ImportCommand, importVersion } from "./id-import.ts";
 import type { Work } from "./parsing/jobs.ts";
 import { clearSubjectRecord, contextRecord, type JsonObject, type StoredRecord, settingsRecord } from "./records.ts";
 import { type RegisterCommand, register } from "./registration.ts";
@@ -11,6 +12,7 @@ import { contextOf } from "./subjects.ts";
 /** For config and mode the subject may also be `:.context:`, or "" for the global ones. */
 export type Command =
   | RegisterCommand
+  | ImportCommand
   | { readonly type: "deleteSubject"; readonly subject: string; readonly permanent: boolean }
   | { readonly type: "deleteVersion"; readonly subject: string; readonly version: number; readonly permanent: boolean }
   | { readonly type: "setConfig"; readonly subject: string; readonly changes: JsonObject }
@@ -32,6 +34,8 @@ export function* decide(state: RegistryState, command: Command): Work<Decision> 
   switch (command.type) {
     case "register":
       return yield* register(state, command);
+    case "import":
+      return importVersion(state, command);
     case "deleteSubject":
       return deleteSubject(state, subject, command.permanent);
     case "deleteVersion":

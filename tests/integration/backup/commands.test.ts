@@ -442,7 +442,7 @@ test("a shorter --keep frees a location that is too full for another backup", as
   expect(await archiveAt("shrunk").sequences()).toEqual([2, 3]);
 });
 
-test("a restore warns if the cluster's registry is not the one of the backup", async () => {
+test("a restore needs no word if the cluster's registry has the backup's schemas, or is the same", async () => {
   await using old = await site(1, {}, "BBBBBBBBQACAAAAAAAAAAQ");
   await using other = await site(1);
   for (const each of [old, other]) await registryAt(each.nodes[0].httpUrl)("POST /subjects/A/versions", avro("A"));
@@ -450,10 +450,7 @@ test("a restore warns if the cluster's registry is not the one of the backup", a
   await succeeds(old.run("backup", "--to", "typed"));
   const args = ["--from", "typed", "--topics", "typed", "--rename", "typed=typed-before"];
   await succeeds(old.run("restore", ...args));
-  expect(await other.run("restore", ...args)).toMatchObject({
-    exitCode: 0,
-    stderr: expect.stringContaining("WARN The backup's schemas are not restored"),
-  });
+  await succeeds(other.run("restore", ...args));
 });
 
 test("a restore to a time before the first backup warns if records may be missing", async () => {

@@ -42,6 +42,7 @@ export const command = tool({
     skip: { value: "object", repeatable: true, help: "Do without this missing or corrupt segment, and leave a gap." },
     "broker-settings": { help: "Also add the dynamic settings of brokers, groups and client metrics." },
     users: { help: "Also add the SCRAM users." },
+    "other-registry": { help: "The readers use another registry than this cluster's: compare and add no schemas." },
     "offsets-only": {
       conflicts: ["users", "broker-settings"],
       help: "Only set groups' offsets, in topics that exist.",
@@ -99,6 +100,7 @@ export const command = tool({
         ...common,
         settings,
         skipped: options.skip,
+        hasOtherRegistry: options["other-registry"],
         hasUsers: options.users,
         hasDynamicSettings: options["broker-settings"],
         onPlan: (plan) => printPlan(planLines(plan)),

@@ -13,13 +13,31 @@ const ofTopic = {
 };
 const ofPartition = { ...ofTopic, partition: int32 };
 
+const positive = v.pipe(int32, v.minValue(1));
+const jsonObject = v.optional(v.record(v.string(), v.unknown()));
+
 const schema = v.variant("action", [
   /** Shows that the broker has this API, and that the principal may use it. */
   v.object({ action: v.literal("probe") }),
+  /** Stores a version of the backup's registry in the cluster's, under its id. */
+  v.object({
+    action: v.literal("importSchema"),
+    subject: v.string(),
+    version: positive,
+    id: positive,
+    deleted: v.boolean(),
+    content: v.object({
+      schemaType: v.string(),
+      schema: v.string(),
+      references: v.array(v.object({ name: v.string(), subject: v.string(), version: int32 })),
+      metadata: jsonObject,
+      ruleSet: jsonObject,
+    }),
+  }),
   v.object({
     action: v.literal("create"),
     ...ofTopic,
-    partitions: v.pipe(int32, v.minValue(1)),
+    partitions: positive,
     replicationFactor: v.pipe(int32, v.minValue(1), v.maxValue(0x7fff)),
     settings: v.record(v.string(), v.string()),
   }),

@@ -18,6 +18,7 @@ import { partitionOf, type TopicImage } from "../../../broker/metadata/image.ts"
 import { appendFetched, BeginsEarlier } from "../../../broker/partition/follower/append.ts";
 import type { Replica } from "../../../broker/partition/replica.ts";
 import { PendingOffsets } from "../../../broker/partition/waiters.ts";
+import { requireChoosingIds } from "../../foreign-schemas/access.ts";
 import { isStopped, type MetadataChange, mirrorOf } from "../../mirror/controller.ts";
 import { inspect, lastEpoch } from "../../mirror/leader/batches.ts";
 import { seal } from "../../mirror/leader/seal.ts";
@@ -26,7 +27,16 @@ import { parseCommand, type RestoreCommand } from "./commands.ts";
 
 type RestoreHost = Pick<
   Services,
-  "nodeId" | "clock" | "config" | "controller" | "image" | "logger" | "clusterClock" | "replicas"
+  | "nodeId"
+  | "clock"
+  | "config"
+  | "controller"
+  | "image"
+  | "logger"
+  | "clusterClock"
+  | "replicas"
+  | "schemas"
+  | "authorizer"
 >;
 
 /** Below a client's default request timeout. */
@@ -50,6 +60,13 @@ export async function runCommand(
   switch (command.action) {
     case "probe":
       return services.config.get("remote.log.storage.system.enable") ? HAS_TIERING : NO_VALUE;
+    case "importSchema": {
+      requireChoosingIds(services, context);
+      const { writeImport } = await import("../../foreign-schemas/write-import.ts");
+      const { action: _, ...version } = command;
+      await writeImport(services, { type: "import", ...version });
+      return NO_VALUE;
+    }
     case "begin":
       return begin(services, command);
     case "append":

@@ -12,6 +12,7 @@ import { BackupError } from "../errors.ts";
 import type { Transfer } from "../transfer.ts";
 import { groupsIn, restoreGroups } from "./cluster-state.ts";
 import { findPoint } from "./plan.ts";
+import { redeliveryNotice } from "./queues.ts";
 import { isWanted, type Wanted } from "./selection.ts";
 
 export interface OffsetsOptions extends Wanted {
@@ -99,6 +100,8 @@ async function fitting(
       client.retry(async () => allOffsets(await listOffsets(client, partitions, time))),
     ),
   );
+  const redelivery = redeliveryNotice(groups, (partition) => ends?.get(partition) ?? 0);
+  if (redelivery !== null) transfer.events.notice(redelivery);
   return groups.flatMap(({ groupId, isShare, offsets: wanted }) => {
     const offsets = wanted.flatMap((each) => {
       const name = partitionName(each);

@@ -25,6 +25,8 @@ import { leftBehind } from "./left-behind.ts";
 import { recordOrigin } from "./origin.ts";
 import { type RestoreContext, restorePartition, segmentsToRestore } from "./partition-restore.ts";
 import { type PartitionPlan, planRestore, type RestorePoint, type TopicPlan } from "./plan.ts";
+import { redeliveryNotice } from "./queues.ts";
+import { planSchemas, restoreSchemas } from "./schemas.ts";
 import { type Stage, select, type Wanted } from "./selection.ts";
 import { chooseSettings, deletingRetention, type SettingsChoice, UNLIMITED } from "./settings.ts";
 import { Target } from "./target.ts";
@@ -42,6 +44,8 @@ export interface RestoreOptions extends Wanted {
   readonly settings: Readonly<Record<string, string>>;
   /** The keys of damaged segments to do without. */
   readonly skipped?: readonly string[];
+  /** The readers use another registry than the cluster's, so schemas are neither compared nor added to it. */
+  readonly hasOtherRegistry?: boolean;
   readonly isDryRun: boolean;
   /** Receives what the restore is about to do, before it changes anything. */
   readonly onPlan?: (plan: RestoreReport) => Promise<void>;
@@ -176,17 +180,14 @@ async function checkRetention(
 export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   const { client, archive, transfer } = options;
   const { notice } = transfer.events;
-  const { point, owner, topics: selected, ...others } = await select(client, archive, options);
-  const { hasOtherRegistry, hasOtherTopics, lacking } = others;
+  const selection = await select(client, archive, options);
+  const { point, owner, topics: selected, hasOtherTopics, lacking } = selection;
   const backup = (point.before ?? point.after) as Manifest;
   const target = new Target(client);
   const { hasTiering } = await target.probe();
-  if (hasOtherRegistry) {
-    notice(
-      "The backup's schemas are not restored, because this cluster has its own _schemas. Unless that is a copy, the schema ids in the restored records mean other schemas here.",
-    );
-  }
-  const plan = await planRestore(archive, transfer, point, new Set(selected.keys()), options.skipped);
+  const whole = await planRestore(archive, transfer, point, new Set(selected.keys()), options.skipped);
+  const schemas = await planSchemas(options, selection, whole);
+  const plan = { ...whole, topics: whole.topics.filter(({ name }) => !schemas.refusedTopics.has(name)) };
   const { problems, reader } = plan;
   if (lacking.length > 0) problems.push(`This backup lacks topics, because ${wholeBackupText(lacking)}.`);
   checkTime(point, plan.topics, options, problems);
@@ -204,6 +205,11 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   if (options.isDryRun) await checkRetention(context, unreleased, options);
   const copies = topics.map((topic) => [topic.name, topic.target] as const);
   for (const each of await restoredMaskWarnings(client, backup, copies, options.topics === null)) notice(each);
+  const ends = new Map(
+    partitionsOf(topics).map(([topic, each]) => [`${topic.target}-${each.partition}`, each.endOffset]),
+  );
+  const redelivery = redeliveryNotice(groupsOf(point, topics), (partition) => ends.get(partition) ?? 0);
+  if (redelivery !== null) notice(redelivery);
   const planned = {
     ...reportOf(point, topics, extras, problems),
     leftBehind: await leftBehind(client, point, options),
@@ -211,6 +217,7 @@ export async function restore(options: RestoreOptions): Promise<RestoreReport> {
   await options.onPlan?.(planned);
   if (options.isDryRun) return planned;
 
+  await restoreSchemas(target, schemas, transfer, problems);
   // Before the topics, which may need a default such as message.max.bytes.
   const dynamicSettings = await restoreDynamicSettings(client, extras.dynamicSettings, problems);
   // Before the records, which can be read as they arrive.

@@ -1,6 +1,7 @@
 /** Decides which topics a restore writes and under which names, and recognizes those of a run that was interrupted. */
 import { createHash } from "node:crypto";
 import { firstNames } from "../../../../base/text.ts";
+import { code } from "../../../../protocol/errors.ts";
 import { MIRROR_SETTING, MIRROR_STOPPED_SETTING, RESTORE_PREFIX } from "../../../broker/config/rows/own-topic.ts";
 import { topicNameProblem } from "../../../broker/metadata/topic-names.ts";
 import { listTopics } from "../../../client/admin/topics.ts";
@@ -34,8 +35,6 @@ export interface Selection {
   readonly owner: string;
   /** By the topic's name in the backup. */
   readonly topics: ReadonlyMap<string, { readonly target: string; readonly stage: Stage }>;
-  /** The backup has schemas that are left out, and the cluster has a `_schemas` other than the one that was copied. */
-  readonly hasOtherRegistry: boolean;
   /** The cluster has topics besides its own and those of this restore. */
   readonly hasOtherTopics: boolean;
   /** Wanted topics that the backup lacks, because they were being restored. */
@@ -57,15 +56,16 @@ export async function select(client: Client, archive: Archive, wanted: Wanted): 
     client,
     live.map(({ name }) => name),
   );
-  const selectAt = (point: RestorePoint): Selection => {
-    const selection = selectionAt(point, wanted, existing);
-    const [own, copied] = [live, topicsAt(point)].map((all) => all.find(({ name }) => name === SCHEMAS_TOPIC)?.topicId);
-    const isLeftOut = copied !== undefined && own !== undefined && !selection.topics.has(SCHEMAS_TOPIC);
+  const selectAt = async (point: RestorePoint): Promise<Selection> => {
+    const isUnlisted = !existing.has(SCHEMAS_TOPIC) && topicsAt(point).some(({ name }) => name === SCHEMAS_TOPIC);
+    // A principal that may not describe `_schemas` cannot restore it either.
+    const isHidden = isUnlisted && (await isDenied(client, SCHEMAS_TOPIC));
+    const selection = selectionAt(point, wanted, isHidden ? new Map([...existing, [SCHEMAS_TOPIC, {}]]) : existing);
     const targets = new Set(Array.from(selection.topics.values(), ({ target }) => target));
     const hasOtherTopics = live.some(
       ({ name }) => !name.startsWith("__") && name !== SCHEMAS_TOPIC && !targets.has(name),
     );
-    return { ...selection, hasOtherRegistry: isLeftOut && own !== copied, hasOtherTopics };
+    return { ...selection, hasOtherTopics };
   };
   const hasMatch = ({ topics }: Manifest): boolean =>
     wanted.topics === null ||
@@ -82,6 +82,11 @@ export async function select(client: Client, archive: Archive, wanted: Wanted): 
   const isLast = point.timeMs < (wanted.untilMs ?? Infinity);
   if (point.before !== null && (isLast || topicsAt(point).length === 0)) await checkNotEmptied(archive, point.before);
   return selectAt(point);
+}
+
+async function isDenied(client: Client, topic: string): Promise<boolean> {
+  const { topics } = await client.retry(() => client.metadata([topic]));
+  return topics[0]?.errorCode === code("TOPIC_AUTHORIZATION_FAILED");
 }
 
 /** The last backup of a cluster that has lost everything is not the one that the operator means. @throws BackupError */
