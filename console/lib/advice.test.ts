@@ -20,6 +20,7 @@ test.each([
   "mirror/coordinator/pauses.ts",
   "mirror/coordinator/promotion.ts",
   "mirror/coordinator/readiness.ts",
+  "mirror/coordinator/schemas.ts",
   "mirror/coordinator/source-history.ts",
   "mirror/coordinator/topics.ts",
   "status/verdict/application-rules.ts",

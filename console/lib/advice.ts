@@ -15,6 +15,7 @@ const rewordings: readonly (readonly [theirs: RegExp, ours: string])[] = [
   [/(?<=ontinue (it )?with )odradek mirror alter \S+ --failback/, "“Fail back” under Edit"],
   [/with odradek mirror failover \S+ --topics/, "with “Fail over”"],
   [/run odradek mirror alter \S+ --source-config FILE/, "enter the source's properties again under Edit"],
+  [/run odradek mirror alter \S+ --other-registry/, "tick that under Edit."],
   [/`[^`]*mirror describe .*?` has the details/, "The mirror's page has the details"],
   [/run odradek balance --cancel/, "use “Cancel job”"],
   [/Run odradek balance --execute/, "Use “Run plan”"],

@@ -20,11 +20,11 @@ const loadClient = (): typeof import("../broker/internode/node-client.ts") =>
   require("../broker/internode/node-client.ts");
 
 function createService(services: Node["services"], peers: Node["peers"], ports: Foundation["ports"]): MirrorService {
-  const { nodeId, clusterId, config, replicas, controller, image } = services;
+  const { nodeId, clusterId, config, replicas, controller, image, schemas } = services;
   const clientOf = (own: typeof services) => loadClient().ownClient(own, peers, "mirror", 10_000);
   const verdict = () => services.status?.verdict({ isFresh: true, waitMs: 5_000, connection: "", skipsMirrors: true });
   const own = { client: clientOf(services), verdict, hasAuthorizer: services.authorizer !== null };
-  const host = { nodeId, clusterId, ports, config, replicas, controller, peers, image, ...own };
+  const host = { nodeId, clusterId, ports, config, replicas, controller, peers, image, schemas, ...own };
   return new (load().MirrorService)(host, clientOf({ ...services, writesMirrorState: true }));
 }
 

@@ -79,6 +79,7 @@ export function MirrorForm({ mirror }: { mirror: MirrorDescription | null }): JS
       topics: form.topics,
       groups: given(form.groups, ".*"),
       acls: given("acls" in form, false),
+      otherRegistry: given("otherRegistry" in form, false),
       failback: "failback" in form,
       sourceConfig: form.sourceConfig?.trim() || undefined,
       throttle: given(throttle ? Number(plainValue("Throttle", "bytes", throttle)) : 0, 0),
@@ -128,6 +129,7 @@ export function MirrorForm({ mirror }: { mirror: MirrorDescription | null }): JS
       </div>
       <TextArea label="Client properties of the source" name="sourceConfig" rows={5} placeholder={example} />
       <Check name="acls" label="Copy ACLs" initial={settings?.acls} />
+      <Check name="otherRegistry" label="The readers use another schema registry" initial={settings?.otherRegistry} />
       <Check
         name="failback"
         label="Fail back: make matching topics of this cluster read-only, continue them, and delete what the source has deleted"
@@ -187,7 +189,7 @@ export function Resume({ mirror, topic }: Selection): JSX.Element {
           label="Follow the source although it has lost its history, and remove the users and ACLs that it lacks"
         />
       )}
-      {pause !== null && (
+      {pause !== null && pause.reason !== "schemas" && (
         <>
           <ul>
             {lost.map(({ partition, losesFrom, losesTo }) => (

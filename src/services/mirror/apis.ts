@@ -13,6 +13,7 @@ import { type AnyApi, type Api, ownApi } from "../../broker/apis/handler/api.ts"
 import type { Mirrors } from "../../broker/apis/handler/mirrors.ts";
 import type { Services } from "../../broker/apis/handler/services.ts";
 import { allows, onCluster } from "../../broker/apis/security/access.ts";
+import { requireChoosingIds } from "../foreign-schemas/access.ts";
 
 type MirrorApi = Api<unknown, Reply>;
 
@@ -47,9 +48,11 @@ export const describeMirrors = mirrorApi(DescribeMirrors, "DESCRIBE", (services,
   return mirrorsOf(services).command(command).then(succeeded);
 });
 
-export const alterMirrors = mirrorApi(AlterMirrors, "ALTER", (services, command) =>
-  mirrorsOf(services).command(command).then(succeeded),
-);
+export const alterMirrors = mirrorApi(AlterMirrors, "ALTER", (services, command, context) => {
+  if ((command as { readonly action?: unknown } | null)?.action === "copySchemas")
+    requireChoosingIds(services, context);
+  return mirrorsOf(services).command(command).then(succeeded);
+});
 
 export const mirrorApis: readonly AnyApi[] = [
   describeMirrors,

@@ -6,6 +6,7 @@ import type { Message } from "../../../protocol/message.ts";
 import { resultOf } from "../../../protocol/own/messages/json-reply.ts";
 import { AlterMirrorMetadata } from "../../../protocol/own/messages/mirrors.ts";
 import type { ClusterVerdict } from "../../../protocol/own/messages/verdict.ts";
+import type { SchemaAccess } from "../../broker/apis/handler/schema-registry.ts";
 import type { LiveConfig } from "../../broker/config/live.ts";
 import type { Peers } from "../../broker/internode/peers.ts";
 import { type ControllerChannel, ownContext } from "../../broker/metadata/controller/channel.ts";
@@ -29,6 +30,7 @@ export interface MirrorContext {
   /** A client of this cluster, as this node. It is closed at shutdown. */
   readonly client: Client;
   readonly state: MirrorState;
+  readonly schemas: SchemaAccess;
   /** The verdict on this cluster, without its mirrors. */
   verdict(): Promise<ClusterVerdict> | undefined;
   image(): MetadataImage;

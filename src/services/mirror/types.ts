@@ -24,6 +24,8 @@ export interface MirrorSettings {
   readonly onGap: "continue" | "pause";
   /** How long the copy keeps records that the source has deleted. Absent for 0. */
   readonly deleteDelayMs?: number;
+  /** The readers here use another registry than this cluster's, so no schema ids are compared. Absent for false. */
+  readonly otherRegistry?: boolean;
   /** Bytes per second for each target broker; 0 is unlimited. */
   readonly throttle: number;
   /** Of the topics that the mirror creates. */
@@ -170,6 +172,7 @@ export type MirrorCommand =
     } & MirrorChanges)
   | { readonly action: "list" }
   | { readonly action: "describe"; readonly name: string }
+  | { readonly action: "copySchemas"; readonly name: string }
   | ({ readonly action: "create" | "alter"; readonly name: string } & MirrorChanges)
   | ({ readonly action: "pause" } & Selection)
   | ({ readonly action: "resume" } & Selection & Optional<{ truncate: boolean; force: boolean }>)
@@ -181,6 +184,7 @@ export type MirrorCommand =
 export interface MirrorResults {
   readonly list: { readonly mirrors: readonly MirrorDescription[] };
   readonly describe: MirrorDescription;
+  readonly copySchemas: MirrorDescription;
   readonly create: MirrorDescription;
   readonly alter: MirrorDescription;
   readonly pause: MirrorDescription;
@@ -205,9 +209,10 @@ export interface MirrorResults {
  * `operator`: by command. `diverged`: the source lacks the end of the copy. `recreated`: it is another topic.
  * `deleted`: the source has deleted records that were not copied. `expired`: its compaction may have removed tombstones
  * or markers that were not copied. `unsupported`: a batch cannot be stored. `removed`: the source has deleted the
- * topic between a failover and the failback.
+ * topic between a failover and the failback. `schemas`: its schema ids mean other schemas here; it ends by itself.
  */
-export type PauseReason = "operator" | "diverged" | "recreated" | "deleted" | "expired" | "unsupported" | "removed";
+export type PauseReason =
+  "operator" | "diverged" | "recreated" | "deleted" | "expired" | "unsupported" | "removed" | "schemas";
 
 export interface PausedPartition {
   readonly partition: number;
@@ -247,6 +252,8 @@ export interface TopicDescription {
   readonly missedRecords: number;
   readonly pause: Pause | null;
   readonly error: string | null;
+  /** Only if this cluster's registry lacks ids of the topic's subjects in the source. */
+  readonly missingSchemaIds?: readonly number[];
   readonly partitions: readonly PartitionDescription[];
 }
 

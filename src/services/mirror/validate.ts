@@ -125,6 +125,7 @@ const settings: Check = (value) => {
   const given: Record<string, unknown> = isObject(value) ? value : {};
   for (const [field, check] of Object.entries(settingChecks)) check(given[field], field);
   deleteDelayMs(given.deleteDelayMs ?? 0, "deleteDelayMs");
+  flag(given.otherRegistry ?? false, "otherRegistry");
 };
 
 const before: Check = (value, field) => {
@@ -133,12 +134,21 @@ const before: Check = (value, field) => {
 };
 
 const attempt = integer(0, Number.MAX_SAFE_INTEGER);
-const changes = { name, source: newSource, failback: flag, startAt, deleteDelayMs, ...settingChecks };
+const changes = {
+  name,
+  source: newSource,
+  failback: flag,
+  startAt,
+  deleteDelayMs,
+  otherRegistry: flag,
+  ...settingChecks,
+};
 const timeoutMs = integer(1, TIMEOUT_MS_MAX);
 
 const fields: Readonly<Record<MirrorCommand["action"], Readonly<Record<string, Check>>>> = {
   list: {},
   describe: { name },
+  copySchemas: { name },
   create: changes,
   alter: changes,
   pause: { name, topics: pattern },

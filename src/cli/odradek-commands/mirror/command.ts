@@ -37,6 +37,11 @@ const settings = {
   },
   quotas: { value: "true|false", valueOptional: true, help: "Also copy client quotas." },
   policies: { value: "true|false", valueOptional: true, help: "Also copy topic policies and masking rules." },
+  "other-registry": {
+    value: "true|false",
+    valueOptional: true,
+    help: "The readers use another registry than this cluster's, so compare no schema ids.",
+  },
   "on-gap": {
     value: "continue|pause",
     help: "When the source has deleted records before they were copied. At first: continue.",
@@ -103,7 +108,7 @@ function readSource(context: ToolContext, path: string, isStored = true): Source
 
 function changesOf(options: OptionValues<typeof settings>, context: ToolContext): MirrorChanges {
   const { topics, groups, throttle, failback, "on-gap": onGap, "start-at": start, "source-config": path } = options;
-  const flagOf = (name: MirrorFlag): boolean | undefined => {
+  const flagOf = (name: MirrorFlag | "other-registry"): boolean | undefined => {
     const text = options[name];
     if (text !== undefined && !["", "true", "false"].includes(text))
       throw new ToolError(`--${name} takes true or false.`);
@@ -120,6 +125,7 @@ function changesOf(options: OptionValues<typeof settings>, context: ToolContext)
     users: flagOf("users"),
     quotas: flagOf("quotas"),
     policies: flagOf("policies"),
+    otherRegistry: flagOf("other-registry"),
     onGap,
     deleteDelayMs: options["delete-delay-ms"] === undefined ? undefined : Number(options["delete-delay-ms"]),
     startAt: start === "earliest" || start === "latest" ? start : timeOf("start-at", start),
@@ -134,7 +140,10 @@ function print(options: Common, context: ToolContext, result: unknown, lines: re
   else for (const line of lines) context.print(line.replace(/\p{Cc}/gu, "?"));
 }
 
-type Described = Extract<MirrorCommand, { action: "describe" | "create" | "alter" | "pause" | "resume" | "cancel" }>;
+type Described = Extract<
+  MirrorCommand,
+  { action: "describe" | "create" | "alter" | "pause" | "resume" | "cancel" | "copySchemas" }
+>;
 
 async function describing(options: Common, context: ToolContext, command: Described): Promise<MirrorDescription> {
   const description = await sendCommand(await context.connect(options), command);
@@ -219,6 +228,13 @@ export const command: ToolGroup = {
       options: common,
       run: async (options, context) =>
         void (await describing(options, context, { action: "describe", name: nameOf(context) })),
+    }),
+    "copy-schemas": tool({
+      summary: "Give this cluster's registry the schemas of the copied topics, under the source's ids.",
+      operands,
+      options: common,
+      run: async (options, context) =>
+        void (await describing(options, context, { action: "copySchemas", name: nameOf(context) })),
     }),
     pause: tool({
       summary: "Stop copying. The topics stay read-only.",

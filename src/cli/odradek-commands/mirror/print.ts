@@ -126,6 +126,15 @@ export function dryRunLines({ differences, obstacles, warnings, consistent }: Dr
   ];
 }
 
+function missingSchemaLines({ name, topics }: MirrorDescription): string[] {
+  const lacking = topics.filter(({ missingSchemaIds, pause }) => missingSchemaIds && pause?.reason !== "schemas");
+  if (lacking.length === 0) return [];
+  const names = firstNames(lacking.map(({ topic }) => topic));
+  return [
+    `WARN This cluster's registry lacks schema ids of ${names}. To copy them: odradek mirror copy-schemas ${name}`,
+  ];
+}
+
 export function descriptionLines(mirror: MirrorDescription): string[] {
   const { name, state, bootstrapServers, sourceClusterId, settings, topics } = mirror;
   const throttle = settings.throttle === 0 ? "none" : `${settings.throttle} bytes/s per broker`;
@@ -133,6 +142,7 @@ export function descriptionLines(mirror: MirrorDescription): string[] {
     settings.users && "  Users: copied",
     settings.quotas && "  Quotas: copied",
     settings.policies && "  Policies: copied",
+    settings.otherRegistry && "  Schema ids: not compared",
     settings.onGap === "pause" && "  On a gap: pause",
     settings.deleteDelayMs && `  Deletions: after ${settings.deleteDelayMs} ms`,
   ];
@@ -142,6 +152,7 @@ export function descriptionLines(mirror: MirrorDescription): string[] {
     ...mirror.errors.map((error) => `ERROR ${error}`),
     ...mirror.warnings.map((warning) => `WARN ${warning}`),
     ...topics.flatMap((topic) => problemLines(name, topic)),
+    ...missingSchemaLines(mirror),
   ];
   const rows = table(topics, {
     TOPIC: ({ topic }) => topic,

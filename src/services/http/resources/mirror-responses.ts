@@ -12,6 +12,7 @@ const reason = oneOf<Mirror.PauseReason>(
   "expired",
   "unsupported",
   "removed",
+  "schemas",
 );
 
 const pause = object<Mirror.Pause>({
@@ -29,23 +30,27 @@ const pause = object<Mirror.Pause>({
   ),
 });
 
-const topic = object<Mirror.TopicDescription>({
-  topic: text,
-  state: oneOf("copying", "paused", "failed", "promoting", "promoted"),
-  lagRecords: known,
-  lagSeconds: known,
-  missedRecords: integer,
-  pause: nullable(pause),
-  error: nullable(text),
-  partitions: list(
-    object<Mirror.PartitionDescription>({
-      partition: integer,
-      endOffset: known,
-      sourceEndOffset: known,
-      missedRecords: integer,
-    }),
-  ),
-});
+const topic = object<Mirror.TopicDescription>(
+  {
+    topic: text,
+    state: oneOf("copying", "paused", "failed", "promoting", "promoted"),
+    lagRecords: known,
+    lagSeconds: known,
+    missedRecords: integer,
+    pause: nullable(pause),
+    error: nullable(text),
+    partitions: list(
+      object<Mirror.PartitionDescription>({
+        partition: integer,
+        endOffset: known,
+        sourceEndOffset: known,
+        missedRecords: integer,
+      }),
+    ),
+    missingSchemaIds: list(integer),
+  },
+  ["missingSchemaIds"],
+);
 
 const differences = list(
   object<Mirror.StateDifference>({
@@ -72,10 +77,11 @@ const mirror = object<Mirror.MirrorDescription>(
         policies: flag,
         onGap: oneOf("continue", "pause"),
         deleteDelayMs: integer,
+        otherRegistry: flag,
         throttle: integer,
         replicationFactor: integer,
       },
-      ["policies", "deleteDelayMs"],
+      ["policies", "deleteDelayMs", "otherRegistry"],
     ),
     errors: list(text),
     warnings: list(text),

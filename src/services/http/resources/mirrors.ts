@@ -23,6 +23,7 @@ const changes = {
   startAt: { anyOf: [{ type: "string", enum: ["earliest", "latest"] }, integer(0)] },
   failback: flag,
   deleteDelayMs: integer(0),
+  otherRegistry: flag,
   throttle: integer(0),
   replicationFactor: integer(1),
 };

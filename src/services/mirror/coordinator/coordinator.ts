@@ -152,6 +152,9 @@ export class MirrorCoordinator {
         return this.#ended(mirror, await failOver(mirror, command), command.topics === undefined);
       case "delete":
         return this.#delete(mirror, command.force === true);
+      case "copySchemas":
+        await mirror.schemas.copy();
+        return null;
       case "pause":
         await pause(mirror, command.topics);
         return null;

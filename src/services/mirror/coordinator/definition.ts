@@ -59,6 +59,7 @@ function settingsOf(
   const deleteDelayMs = changes.deleteDelayMs ?? before?.deleteDelayMs ?? 0;
   return {
     ...(deleteDelayMs > 0 && { deleteDelayMs }),
+    ...((changes.otherRegistry ?? before?.otherRegistry) && { otherRegistry: true }),
     topics: (changes.topics ?? before?.topics) as string,
     groups: changes.groups ?? before?.groups ?? ".*",
     acls: changes.acls ?? before?.acls ?? false,
@@ -207,10 +208,14 @@ export async function define(
   const kinds = Object.values(followedKinds);
   for (const kind of kinds) if (!isMirrored(kind.name, defined.settings)) mirror.warnings.delete(kind.name);
   const isRunning = defined.state === "running";
-  const addsTopics = isNew || failback || startAt !== undefined || (isRunning && changes.topics !== undefined);
+  const addsTopics =
+    isNew ||
+    failback ||
+    startAt !== undefined ||
+    (isRunning && (changes.topics ?? changes.otherRegistry) !== undefined);
   if (!addsTopics) return { warnings };
   await mirror.withSource(async (client) => {
-    await followTopics(mirror, client, { failback, startAt });
+    await followTopics(mirror, client, { failback, startAt, isByCommand: true });
     // The command returns with revoked rights gone, or with the error. The rounds try again.
     for (const kind of isRunning ? kinds : [])
       await followKind(mirror, client, kind).catch((cause) => mirror.errors.set(kind.name, messageOf(cause)));

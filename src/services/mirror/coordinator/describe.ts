@@ -104,6 +104,7 @@ export function describeTopic(mirror: Mirror, topic: TopicImage, statuses: Statu
     (leaderless === undefined ? null : `Partition ${leaderless} has no leader in this cluster.`);
   const copying = isPaused ? "paused" : error === null ? "copying" : "failed";
   const state = isStopped(context.image(), topic.name) ? "promoting" : copying;
+  const missingSchemaIds = mirror.schemas.missingIds(topic.name);
   return {
     topic: topic.name,
     state,
@@ -112,6 +113,7 @@ export function describeTopic(mirror: Mirror, topic: TopicImage, statuses: Statu
     missedRecords: missedIn(missed),
     pause,
     error,
+    ...(missingSchemaIds.length > 0 && { missingSchemaIds }),
     partitions,
   };
 }

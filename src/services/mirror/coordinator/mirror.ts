@@ -14,6 +14,7 @@ import { SourceConnection } from "../source.ts";
 import { type MirrorRow, type RollbackRow, row, type TopicRow } from "../state.ts";
 import type { FollowedName, SourceConfig } from "../types.ts";
 import { RecoveryPoints } from "./recovery-points.ts";
+import { MirrorSchemas } from "./schemas.ts";
 
 const LEADER_TIMEOUT_MS = 5_000;
 const POSTPONED_MS = 600_000;
@@ -34,6 +35,7 @@ export type Step =
   | "rewinds"
   | "starts"
   | "masks"
+  | "schemas"
   | "state"
   | "quorum"
   | "features"
@@ -51,6 +53,7 @@ export class Mirror {
   readonly name: string;
   readonly source: SourceConnection;
   readonly points: RecoveryPoints = new RecoveryPoints(this);
+  readonly schemas: MirrorSchemas = new MirrorSchemas(this);
   readonly errors = new Map<Step, string>();
   readonly warnings = new Map<Step, readonly string[]>();
   /** The matching topics of the source that could not be added or grown, and why. */
@@ -162,6 +165,7 @@ export class Mirror {
   /** Drops what the rounds have found. */
   forget(): void {
     this.source.close();
+    this.schemas.forget();
     this.topicErrors = new Map();
     this.unfollowedGroups = new Set();
     this.deletedAtSource = new Set();

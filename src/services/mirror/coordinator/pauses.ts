@@ -68,7 +68,11 @@ export async function pause(mirror: Mirror, pattern: string | undefined): Promis
   const topics = selected(mirror, pattern);
   await recordProgress(mirror, await mirror.survey());
   const byOperator: Pause = { reason: "operator", message: "Paused by an operator.", partitions: [] };
-  const running = topics.filter((topic) => mirror.rowOf(topic)?.pause === null);
+  const running = topics.filter((topic) => {
+    const before = mirror.rowOf(topic)?.pause;
+    // A wait for schemas ends by itself, and the operator's pause must outlast it.
+    return before === null || before?.reason === "schemas";
+  });
   if (pattern === undefined) await context.state.write([row("mirror", name, "", { ...mirror.row, state: "paused" })]);
   else
     await context.state.patchTopics(
@@ -105,7 +109,8 @@ export async function resume(mirror: Mirror, command: Extract<MirrorCommand, { a
     context.ports.logger.warn(`Mirror ${name} deletes ${firstNames(removed.map((topic) => topic.name))} as requested`);
     await deleteCopies(mirror, removed);
   }
-  const halted = topics.filter((topic) => reasonOf(topic) !== undefined && !removed.includes(topic));
+  // Only the comparison of the registries ends a wait for schemas.
+  const halted = topics.filter((topic) => ![undefined, "removed", "schemas"].includes(reasonOf(topic)));
   const discarded = halted.filter((topic) => truncate && reasonOf(topic) !== "operator");
   const accepted = halted.filter((topic) => force && reasonOf(topic) === "expired");
   const patches = new Map<string, Partial<TopicRow>>();
@@ -121,8 +126,9 @@ export async function resume(mirror: Mirror, command: Extract<MirrorCommand, { a
     name,
     halted.flatMap((topic) => {
       const before = mirror.rowOf(topic); // none if the topic was created again
+      const pause = mirror.schemas.pauseOf(topic.name);
       return before
-        ? [[topic.name, { ...patches.get(topic.name), pause: null, generation: before.generation + 1 }] as const]
+        ? [[topic.name, { ...patches.get(topic.name), pause, generation: before.generation + 1 }] as const]
         : [];
     }),
   );
@@ -133,6 +139,7 @@ export async function resume(mirror: Mirror, command: Extract<MirrorCommand, { a
   await awaitVerdicts(mirror, resumed);
   const paused = resumed.flatMap((topic) => {
     const again = mirror.rowOf(topic)?.pause;
+    if (again?.reason === "schemas") return `${topic.name} stays paused. ${again.message}`;
     return again ? `${topic.name} stays paused. ${again.message} ${lossOf(again)}` : [];
   });
   if (paused.length > 0) throw policyViolation(paused.slice(0, 20).join("\n"));

@@ -10,6 +10,7 @@ import type { TopicPartition } from "../../../client/admin/topics.ts";
 import type { Client } from "../../../client/client.ts";
 import { check } from "../../../client/errors.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
+import { SCHEMAS_TOPIC } from "../../registry/records.ts";
 import { askController, changeMetadata, LOCAL_REQUESTS, published } from "../context.ts";
 import { demotedBy, isStopped, mirrorOf } from "../controller.ts";
 import { sourceMetadata } from "../source.ts";
@@ -35,7 +36,10 @@ export const partitionsIn = (topic: string, count: number): TopicPartition[] =>
 
 /** The source's topics that match, or are copied although they no longer do. */
 export async function wantedTopics(mirror: Mirror, client: Client): Promise<SourceTopic[]> {
-  const { topics } = await sourceMetadata(client, mirror.row.sourceClusterId, null);
+  return wantedAmong(mirror, (await sourceMetadata(client, mirror.row.sourceClusterId, null)).topics);
+}
+
+function wantedAmong(mirror: Mirror, topics: readonly MetadataResponseTopic[]): SourceTopic[] {
   const owners = [mirror.name, demotedBy(mirror.name)];
   const own = topics.filter((topic) => owners.includes(mirrorOf(mirror.context.image(), topic.name ?? "") ?? ""));
   return [...new Set([...matching(topics, mirror.row.settings.topics), ...(own as SourceTopic[])])];
@@ -46,6 +50,8 @@ export const isPromoted = ({ context, name }: Mirror, topic: string): boolean =>
   context.state.get("topic", name, topic)?.isPromoted === true && mirrorOf(context.image(), topic) !== name;
 
 export interface Adding extends Pick<MirrorChanges, "failback" | "startAt"> {
+  /** For `create` or `alter`, which say what cannot be checked. */
+  readonly isByCommand?: boolean;
   /** The source has been promoted with every record of these topics, which were demoted at this time. */
   readonly switched?: { readonly topics: ReadonlySet<string>; readonly timeMs: number };
 }
@@ -63,10 +69,15 @@ interface NewTopics extends Adding {
 /** A topic's failure goes to `topicErrors`. */
 export async function followTopics(mirror: Mirror, client: Client, adding: Adding = {}): Promise<void> {
   const errors = new Map<string, string>();
-  const wanted = await wantedTopics(mirror, client);
+  const all = (await sourceMetadata(client, mirror.row.sourceClusterId, null)).topics;
+  const wanted = wantedAmong(mirror, all);
   const listed = new Set(wanted.map(({ name }) => name));
   mirror.deletedAtSource = new Set(mirror.topics().map(({ name }) => name)).difference(listed);
   const topics = wanted.filter(({ name }) => !isPromoted(mirror, name) && !isStopped(mirror.context.image(), name));
+  const ownSchemas = mirror.context.image().topicsByName.get(SCHEMAS_TOPIC);
+  const wantsSchemas = topics.some(({ name }) => name === SCHEMAS_TOPIC);
+  const addsSchemas = wantsSchemas && (!ownSchemas || isToAdopt(mirror, ownSchemas, adding));
+  await mirror.schemas.check(client, all, topics, { addsSchemas, insists: adding.isByCommand === true });
   const facts = await askAboutNew(mirror, client, topics, adding);
   await inParallel(topics, LOCAL_REQUESTS, async (topic) => {
     if (client.isClosed) return;
@@ -154,10 +165,11 @@ async function create(mirror: Mirror, source: SourceTopic, facts: NewTopics): Pr
     assignments: [],
     configs: [...followed].map(([setting, value]) => ({ name: setting, value })),
   };
+  const pause = mirror.schemas.pauseOf(source.name);
   const topicId = await changeMetadata<string>(context, { change: "create", mirror: name, topic });
   await context.state.write([
     ...(isLate ? [row("start", "", topicId, startOffsets)] : []),
-    row("topic", name, source.name, newRow(topicId, source, facts.addedMs, startOffsets)),
+    row("topic", name, source.name, { ...newRow(topicId, source, facts.addedMs, startOffsets), pause }),
   ]);
   context.ports.logger.info(`Mirror ${name} created topic ${source.name} with ${earliest.length} partitions`);
   await published(context, (image) => image.topicsById.get(topicId) !== undefined);
@@ -178,6 +190,7 @@ async function adopt(mirror: Mirror, source: SourceTopic, own: TopicImage, facts
   const adoptedEpochs = switchedMs === undefined ? epochs : [];
   const adopted = {
     ...newRow(topicId, source, switchedMs ?? null, []),
+    pause: mirror.schemas.pauseOf(topic),
     adoptedEpochs,
     historyEndOffsets,
     sourceStartOffsets,

@@ -36,7 +36,9 @@ function findingsOf(facts: StatusFacts, { name, topics, errors, bootstrapServers
   const findings: Finding[] = [];
   if (failed !== undefined) {
     const cause = sentence(failed[0]?.pause?.message ?? failed[0]?.error ?? "the cause is unknown");
-    findings.push({ code: "mirror-failed", ...about(failed, "does not copy", `: ${cause}`), fix });
+    // The message of a wait for schemas has its remedies, and the source is not at fault.
+    const advice = failed[0]?.pause?.reason === "schemas" ? {} : { fix };
+    findings.push({ code: "mirror-failed", ...about(failed, "does not copy", `: ${cause}`), ...advice });
   } else if (errors.length > 0) {
     // An error may name any topic.
     const cause = seesAllTopics(facts) && visible.length === topics.length ? `: ${sentence(errors[0] ?? "")}` : ".";
@@ -46,6 +48,16 @@ function findingsOf(facts: StatusFacts, { name, topics, errors, bootstrapServers
   if (paused !== undefined) {
     const commands = [commandLine(facts, `mirror resume ${name}`)];
     findings.push({ code: "mirror-paused", ...about(paused, "is paused for"), commands });
+  }
+  const lacking = visible.filter(({ missingSchemaIds, pause }) => missingSchemaIds && pause?.reason !== "schemas");
+  if (lacking.length > 0) {
+    const names = topicsText(lacking.map(({ topic }) => topic));
+    findings.push({
+      code: "mirror-schemas",
+      message: `Mirror ${name} copies ${names} with schema ids that this cluster's registry lacks.`,
+      effect: "Readers here cannot decode those records, and other schemas can get their ids.",
+      commands: [commandLine(facts, `mirror copy-schemas ${name}`)],
+    });
   }
   if (lagging !== undefined) {
     findings.push({ code: "mirror-lagging", ...about(lagging, "has not caught up with"), fix });
