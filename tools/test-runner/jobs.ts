@@ -47,7 +47,6 @@ const RUN_ALONE = [
   "compat-tests/upgrades/regress/",
   "compat-tests/upgrades/systemd/",
   "tests/docs/newest-tools.test.ts",
-  "tests/docs/pipeline-restore.test.ts",
   "tests/docs/production-cluster/",
   "tests/system/cluster/large.test.ts",
   "tests/system/connect/postgres/kills.test.ts",

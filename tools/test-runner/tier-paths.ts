@@ -61,7 +61,7 @@ const long = [
   ...filesIn("compat-tests/clients/", "legacy/oracle", "legacy/zk-cli", "old-tools/old-tools"),
   "compat-tests/clients/iceberg-engines/",
   "compat-tests/clients/kafka-streams/",
-  "tests/docs/zookeeper-quickstart.test.ts",
+  ...filesIn("tests/docs/", "pipeline-restore", "zookeeper-quickstart"),
   "tests/system/connect/opensearch/",
   // Each packs or installs the project again. CI does that once, in package.test.ts.
   ...filesIn("tests/docs/", "dockerfile", "newest-tools"),

@@ -135,3 +135,22 @@ test("a profile names the registry, and one that does not is an error", async ()
   expect((await list(`schema.registry.url=${url}`)).stdout).toContain("trips\n");
   expect(await list("")).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("but not its registry") });
 });
+
+test("compatibility reads and sets a level, and refuses a misspelled subject or level", async () => {
+  await output("register level-value one.avsc");
+  expect(await output("compatibility level-value")).toBe("BACKWARD\n");
+  expect(await output("compatibility level-value none")).toBe(
+    "The level of level-value is now NONE. It was BACKWARD.\n",
+  );
+  expect(await output("compatibility level-value --json")).toEqual({ subject: "level-value", level: "NONE" });
+  expect(await output("compatibility --global")).toBe("BACKWARD\n");
+  expect(await output("compatibility later-value FULL --new --json")).toMatchObject({ level: "FULL" });
+  for (const [line, problem] of [
+    ["compatibility levle-value NONE", "has no subject levle-value"],
+    ["compatibility level-value NO", "A level is one of"],
+    ["compatibility", "either a SUBJECT or --global"],
+    ["compatibility --global level-value NONE", "either a SUBJECT or --global"],
+  ]) {
+    expect(await schemas(line)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(problem) });
+  }
+});
