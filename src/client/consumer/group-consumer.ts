@@ -53,6 +53,7 @@ export interface GroupConsumerOptions<Owned>
 }
 
 export interface PartitionStart extends StartQuery {
+  readonly committed: (Position & { readonly metadata: string | null }) | undefined;
   readonly assignedTopicId: string | undefined;
   readonly position: Position | OffsetReset;
 }

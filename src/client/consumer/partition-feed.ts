@@ -63,6 +63,8 @@ export class PartitionFeed implements TopicPartition {
   /** Up to where the broker's records are visible; -1 until a fetch has said so. */
   endOffset = -1;
   highWatermark = -1;
+  /** See `FetchedRecords.missingEnd`. */
+  missingEnd = 0;
   isPaused = false;
   /** It is part of a request, or waits for a retry. */
   isBusy = false;
@@ -130,6 +132,7 @@ export class PartitionFeed implements TopicPartition {
       this.readTopicId = this.topicId;
       this.#readValidatedEpoch = this.validatedEpoch;
     }
+    if (buffered.missingEnd > this.missingEnd) this.missingEnd = buffered.missingEnd;
     if (buffered.isExhausted) this.buffered = null;
     return records;
   }

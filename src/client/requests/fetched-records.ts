@@ -51,6 +51,8 @@ export class FetchedRecords {
   nextOffset: number;
   /** Of the batch that was read last, or -1. */
   leaderEpoch: number = batch.NO_LEADER_EPOCH;
+  /** Above the last offset that the batches so far lack, as after compaction. 0 if they lack none. */
+  missingEnd = 0;
   isExhausted = false;
   limits = defaultLimits;
   /** A record that it rules out is returned without key, value and headers, whose views cost more than the rest. */
@@ -151,7 +153,10 @@ export class FetchedRecords {
     }
     this.timestampType = batch.timestampType(bytes, at);
     this.leaderEpoch = batch.partitionLeaderEpoch(bytes, at);
+    const baseOffset = batch.baseOffset(bytes, at);
     this.batchEndOffset = batch.lastOffset(bytes, at) + 1;
+    if (batch.count(bytes, at) < this.batchEndOffset - baseOffset) this.missingEnd = this.batchEndOffset;
+    else if (baseOffset > this.nextOffset) this.missingEnd = baseOffset;
     if (!this.isVisible(bytes, at)) return;
     const { decompressedBytes } = this.limits;
     try {

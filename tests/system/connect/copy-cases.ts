@@ -67,6 +67,7 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
       const writtenTo = (topic) => task.heldPositions().find((each) => each.topic === topic)?.offset ?? progress.offset;
       const base = {
         ...context,
+        connectorName: more.name ?? context.connectorName,
         offsetRanges: async () => [progress.offset, 1].map((end) => ({ start: 0, end })),
         committedOffsets: async (topic) => (committed.has(topic) ? [writtenTo(topic), progress.other] : [null, null]),
         requestCommit() {
@@ -189,6 +190,7 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     expect(await rows("t")).toEqual(["2 9 2"]);
     await put(change("t", id(0), null, "last 6"));
     expect(await rows("t")).toEqual([]);
+    await db.sql("ALTER TABLE t DROP note");
     await put(change("t", { code: [TEXT, "x"] }, {}, "done 6"));
     expect(await rows("t")).toEqual(["x"]);
   });
@@ -206,13 +208,55 @@ export function copyTests(open: () => Promise<CopyDatabase>): void {
     expect([await rows("t"), later.seen.warning]).toEqual([["1", "2"], warning && expect.stringContaining(warning)]);
   });
 
+  test.each(["CREATE TABLE t (id int PRIMARY KEY)", ""])(
+    "a reading removes no row of a table that another sink writes too, until that feed is deleted (%#)",
+    async (setup) => {
+      const { db, put, rows, run, seen } = await start(setup, { "table.name.format": "t", topics: "eu" });
+      await put(change("eu", id(1), {}));
+      await (await run({ name: "other", topics: "us" })).put(change("us", id(2), {}));
+      await put(change("eu", id(3), {}, "last 5"));
+      expect([await rows("t"), seen.warning]).toEqual([["1", "2", "3"], expect.stringContaining("from the topic us")]);
+      if (setup === "") return;
+      await db.sql(`DELETE FROM odradek_feeds_${digest("other")}`);
+      await put(change("eu", id(3), {}, "last 6"));
+      expect([await rows("t"), seen.warning]).toEqual([["3"], null]);
+    },
+  );
+
+  test("a sink that begins to write during another's reading keeps its rows, and a renamed sink removes its own", async () => {
+    const setup = "CREATE TABLE t (id int PRIMARY KEY);CREATE TABLE u (id int PRIMARY KEY)";
+    const { put, rows, run } = await start(setup);
+    await put(change("t", id(1), {}, "open 5"), change("u", id(1), {}));
+    await (await run({ name: "other", "table.name.format": "t" })).put(change("us", id(2), {}));
+    await put(change("t", id(3), {}, "last 5"));
+    await (await run({ name: "renamed" })).put(change("u", id(4), {}, "last 6"));
+    expect([await rows("t"), await rows("u")]).toEqual([["1", "2", "3"], ["4"]]);
+  });
+
+  test("a topic that was created again while the sink was stopped is a gap", async () => {
+    const { rows, run } = await start();
+    await (await run({ "test.topic.id": "old" })).put(change("t", id(1), {}));
+    const { put, seen } = await run({ "test.topic.id": "new" });
+    await put(change("t", id(2), {}));
+    expect([await rows("t"), seen.warning]).toEqual([["1"], expect.stringContaining("t was created again")]);
+  });
+
+  test("a rebuild waits for the columns and indexes that the user has added, and names them", async () => {
+    const { db, put, rows, seen } = await start();
+    await put(change("t", id(1), { n: [INT, 1] }));
+    for (const statement of ["ALTER TABLE t ADD note int DEFAULT 9", "CREATE INDEX by_n ON t (n)"])
+      await db.sql(statement);
+    await put(change("t", { code: [TEXT, "x"] }, {}, "last 5"));
+    expect([await rows("t"), seen.warning]).toEqual([["1 1 9"], expect.stringContaining("column note, index by_n")]);
+  });
+
   test("goes on after a task has died between the swap and the record of it", async () => {
     const { db, put, rows, progress, run } = await start();
     progress.other = 0;
     await put(change("t", id(1), {}), change("t", { code: [TEXT, "x"] }, {}, "last 5"));
     const schema = db.isPostgres ? "current_schema()" : "database()";
     const [state, work] = await db.sql(`SELECT table_name FROM information_schema.tables
-      WHERE table_schema = ${schema} AND table_name LIKE 'odradek%' ORDER BY 1`);
+      WHERE table_schema = ${schema} AND table_name LIKE 'odradek%' AND table_name NOT LIKE '%feeds%' ORDER BY 1`);
     await db.sql(`UPDATE ${state} SET state = replace(state, '"isPublishing":false', '"isPublishing":true')`);
     for (const statement of ["DROP TABLE t", `ALTER TABLE ${work} RENAME TO t`]) await db.sql(statement);
     const next = await run();

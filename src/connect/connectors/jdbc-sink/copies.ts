@@ -7,9 +7,10 @@
 
 import type { SinkTaskContext } from "../../api/connector.ts";
 import { DataError } from "../../api/errors.ts";
-import type { SinkRecord } from "../../api/records.ts";
+import type { SinkRecord, TopicPartition } from "../../api/records.ts";
 import { BoundedCache } from "../../values/bounded-cache.ts";
 import {
+  awaitsSnapshot,
   type CopySnapshot,
   FAULTS,
   isSuperseded,
@@ -25,6 +26,7 @@ import {
   type ReadingMark,
   readingEnds,
 } from "../sink-support/readings.ts";
+import { unlessBad } from "../sink-support/rejections.ts";
 import { type Change, type Destination, destinationOf, Misfit, shapeOf, shown } from "./changes.ts";
 import { CopyFaults } from "./copy-faults.ts";
 import type { StoredCopy } from "./copy-states.ts";
@@ -54,6 +56,8 @@ export class Copies {
   readonly #options: SinkOptions;
   readonly #context: SinkTaskContext;
   readonly #feeds = new BoundedCache<string>(CACHED_COPIES_MAX);
+  /** By table: the topics that the database is known to have as its feeds, each with its id. */
+  readonly #registered = new BoundedCache<Map<string, string | null>>(CACHED_COPIES_MAX);
   /** The names of the change capture target tables that this task has found or created in the database. */
   readonly #seen = new BoundedCache<true>(CACHED_COPIES_MAX);
   /**
@@ -103,6 +107,7 @@ export class Copies {
       state = this.store.cache.set(copy, (await this.store.states.read([copy])).get(copy) ?? null);
     if (mark !== null && this.store.unstored.get(copy) === null) this.store.noteUnstored(destination, UNTRACKED);
     if (!destination.isCaptured || this.store.unstored.has(copy)) return state;
+    if (!this.#isRegistered(destination)) state = await this.#register(destination, state);
     if (mark !== null && mark.id > (state?.id ?? 0)) state = await this.#followRename(destination, state);
     if (!state?.isShared && (await this.#hasOtherFeed(destination, state))) state = await this.#share(destination);
     if (mark === null) return state;
@@ -142,6 +147,7 @@ export class Copies {
       this.#seen.set(change.table, true);
       this.#context.noteCopy?.(change.table);
     }
+    if (change.isCaptured && !this.#isRegistered(change)) await this.#register(change, state);
     if (state?.awaitsTable) await this.store.apply(change, { type: "tableCreated" });
   }
 
@@ -152,6 +158,10 @@ export class Copies {
    */
   async route(change: Change, state: StoredCopy | null): Promise<Route | null> {
     const table = this.#tables.nameOf(change.table);
+    if (change.kind === "truncate" && change.isCaptured) {
+      const otherFeed = await this.store.otherFeedOf(change.table, change.record.origin.topic);
+      if (otherFeed !== null) throw new Misfit(`The record truncates ${shown(change.table)}, but ${otherFeed}`);
+    }
     // The snapshot of an empty table ends with a delete of a made-up key. That record only carries the table's columns.
     const isInvented = change.kind === "delete" && change.mark?.phase === "last";
     const snapshot = state?.snapshot ?? null;
@@ -220,6 +230,57 @@ export class Copies {
     if (this.faults.checkName(destination) !== null) return void this.store.unstored.delete(table);
     const end = { offsets: await readingEnds(this.#context, topic), timestamp: record.timestamp ?? null };
     await this.store.apply(destination, { type: "sourceDropped", mark, end, deletes: this.#options.deletes === true });
+  }
+
+  /**
+   * Records the tables that the partition's last written records went to. Releases up to 1.0.0-rc.3 recorded none, and
+   * another sink must not remove the rows of a topic that is idle.
+   */
+  async registerWritten({ topic, partition }: TopicPartition): Promise<void> {
+    const committed = (await this.#context.committedOffsets?.(topic, partition + 1))?.[partition] ?? 0;
+    // The last offset may be a transaction's marker, and the one before it a tombstone.
+    const offsets = [committed - 3, committed - 2, committed - 1].filter((offset) => offset >= 0);
+    if (offsets.length === 0) return;
+    for (const record of (await this.#context.recordsAt?.({ topic, partition }, offsets)) ?? []) {
+      const destination = unlessBad(() => destinationOf(record, this.#options));
+      if (destination?.isCaptured && !this.#isRegistered(destination) && this.faults.checkName(destination) === null)
+        await this.#register(destination, null);
+    }
+  }
+
+  /** The hot path. */
+  #isRegistered({ table, record: { origin } }: Destination): boolean {
+    return this.#registered.get(table)?.get(origin.topic) === this.#context.topicId(origin.topic);
+  }
+
+  /**
+   * Records in the database that the record's topic feeds its table, if that exists. Returns the table's state, which
+   * has a gap if the topic was created again while the sink was stopped.
+   */
+  async #register(destination: Destination, before: StoredCopy | null): Promise<StoredCopy | null> {
+    const [copy, { topic }] = [destination.table, destination.record.origin];
+    const table = await this.#tables.find(this.#tables.nameOf(copy));
+    if (table === null) return before;
+    let state = before;
+    const onRecreated = async (): Promise<void> => {
+      const [text, ends] = [
+        `${topic} was created again, so records may be missing`,
+        await readingEnds(this.#context, topic),
+      ];
+      // A running task has had that gap from the worker.
+      state = await this.store.apply(destination, async (now) =>
+        awaitsSnapshot(now) ? null : { type: "gap", text, atMs: Date.now(), ends, precedesState: false },
+      );
+    };
+    try {
+      await this.store.feeds.register(table, topic, onRecreated);
+    } catch (error) {
+      if (!this.#dialect.failureOf(error).isDenied) throw error;
+      this.#context.log("info", `Other sinks cannot know that this one writes ${shown(copy)}: its user lacks CREATE`);
+    }
+    const topicIds = this.#registered.get(copy) ?? this.#registered.set(copy, new Map());
+    topicIds.set(topic, this.#context.topicId(topic));
+    return state;
   }
 
   async #oncePerBatch(
@@ -291,7 +352,9 @@ export class Copies {
       if (newsIn(now, mark) !== "snapshot") return null;
       const found = await this.#target.describe(this.#tables.nameOf(destination.table));
       const supersedes =
-        (deletes ?? found === null) && isOnlyFeed(destination, found, tableFormat, this.#context.rawConfig);
+        (deletes ?? found === null) &&
+        isOnlyFeed(destination, found, tableFormat, this.#context.rawConfig) &&
+        (await this.store.feeds.otherFeed(found, destination.record.origin.topic)) === null;
       const table = found === null ? await this.#absenceOf(destination, mark.id) : "present";
       this.#context.log("info", `Snapshot ${mark.id} of ${shown(destination.table)} has begun`);
       return { type: "began", id: mark.id, topics: topicsOf(destination), supersedes, table };

@@ -7,6 +7,7 @@ import { rereadRemedy } from "../sink-support/table-states.ts";
 import { type Destination, shown } from "./changes.ts";
 import { CopyStates, type StoredCopy } from "./copy-states.ts";
 import type { Dialect, Target } from "./dialect.ts";
+import { FeedRecords } from "./feed-records.ts";
 import type { SinkOptions } from "./options.ts";
 import { Rebuilds, type SaveState } from "./rebuilds.ts";
 import type { Tables } from "./tables.ts";
@@ -37,6 +38,7 @@ export function topicsOf({ record: { origin }, mark }: Destination): CopyTopics 
 export class CopyStore {
   readonly states: CopyStates;
   readonly rebuilds: Rebuilds;
+  readonly feeds: FeedRecords;
   /** Each target table's snapshot state, as this task last read it from the database. Null if none is stored. */
   cache = new BoundedCache<StoredCopy | null>(CACHED_COPIES_MAX);
   /**
@@ -57,6 +59,7 @@ export class CopyStore {
     this.#dialect = parts.dialect;
     this.#context = parts.context;
     this.states = new CopyStates(parts.target, parts.context.connectorName);
+    this.feeds = new FeedRecords(parts.target, parts.context);
     this.rebuilds = new Rebuilds(parts.target, parts.tables, this.states);
   }
 
@@ -75,6 +78,11 @@ export class CopyStore {
     const copies = [...planned].filter(([, state]) => (state !== null) === isBefore).map(([copy]) => copy);
     const states = await this.states.read(copies, this.#target.shareLock);
     return copies.every((copy) => states.get(copy)?.revision === planned.get(copy)?.revision);
+  }
+
+  /** See `FeedRecords.otherFeed`. */
+  async otherFeedOf(copy: string, topic: string): Promise<string | null> {
+    return this.feeds.otherFeed(await this.#target.describe(this.#tables.nameOf(copy)), topic);
   }
 
   noteUnstored({ table, mark, record }: Destination, reason: string, step = GRANT_STEP): void {

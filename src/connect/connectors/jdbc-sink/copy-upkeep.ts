@@ -92,6 +92,7 @@ export class CopyUpkeep {
       id,
       deletes: this.#options.deletes,
       hasTables: await this.#store.rebuilds.hasTables(copy, now),
+      otherFeed: await this.#store.otherFeedOf(copy, now.topic),
     };
   }
 }

@@ -38,13 +38,21 @@ export interface Table extends TargetName {
   readonly uniqueKeys: readonly (readonly string[])[] | null;
   readonly comment: string;
   readonly foreignKeys: ForeignKeyRule;
+  /** Set if the sink's deletes could skip rows. */
+  readonly hiddenRows?: Refusal | null;
+}
+
+/** Why the sink does not write change events to a table. */
+export interface Refusal {
+  readonly cause: string;
+  readonly remedy: string;
 }
 
 /**
  * What the sink does about foreign keys when it writes change events to a table. If it can neither turn them off nor
  * leave them on safely, it refuses the table.
  */
-export type ForeignKeyRule = "off" | "as usual" | { readonly cause: string; readonly remedy: string };
+export type ForeignKeyRule = "off" | "as usual" | Refusal;
 
 /** One connection. The methods that change a definition run inside `exclusively`. */
 export interface Target {
@@ -82,6 +90,10 @@ export interface Target {
   widen(table: Table, column: Column, field: NamedValue, key: readonly NamedValue[]): Promise<void>;
   /** Keeps the roles that may not read all of `table` from reading its new work table. */
   makePrivate(work: TargetName, table: Table): Promise<void>;
+  /** Lets the users of other sinks read the table. */
+  makePublic(name: TargetName): Promise<void>;
+  /** The table's triggers, and its indexes other than the primary key, such as `index "by_date"`. */
+  additionsTo(table: Table): Promise<string[]>;
   /** Gives `next` the name and the privileges of `table`, in one step for readers. `table` may be left as `spare`. */
   replace(table: Table, next: Table, spare: TargetName): Promise<void>;
   /** A value, as `write` takes it. @throws DataError */

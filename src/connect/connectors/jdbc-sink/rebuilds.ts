@@ -81,7 +81,9 @@ export class Rebuilds {
     const work = this.workName(change.table, table, slot);
     await this.#drop(work);
     await target.create(work, change.key, change.fields.filter(hasType), commentFor(change));
-    await target.replace(table, (await target.describe(work)) as Table, this.workName(change.table, table, 1 - slot));
+    const next = (await target.describe(work)) as Table;
+    await this.#refuseLosses(table, next);
+    await target.replace(table, next, this.workName(change.table, table, 1 - slot));
     await this.dropWork(change.table);
     return true;
   }
@@ -113,6 +115,7 @@ export class Rebuilds {
     };
     if (effect === "replace") {
       const work = await workTable();
+      if (table !== null) await this.#refuseLosses(table, work);
       await save(stepCopy(before, { type: "publishing" }).state);
       const name = target.quote({ schema: null, name: this.#tables.nameOf(copy).name });
       if (table !== null) await target.replace(table, work, this.workName(copy, table, 1 - before.slot));
@@ -120,7 +123,8 @@ export class Rebuilds {
     }
     if (table !== null && (effect === "prune" || effect === "empty")) {
       const { foreignKeys } = table;
-      if (typeof foreignKeys === "object") throw new Misfit(`${foreignKeys.cause}. ${foreignKeys.remedy}`);
+      const refusal = typeof foreignKeys === "object" ? foreignKeys : table.hiddenRows;
+      if (refusal) throw new Misfit(`${refusal.cause}. ${refusal.remedy}`);
       const condition = effect === "prune" ? unseenIn(table, await workTable()) : "";
       await this.dropColumns(table, before.snapshot?.obsolete ?? []);
       await target.transaction(async () => {
@@ -146,6 +150,19 @@ export class Rebuilds {
   async dropWork(copy: string, slots: readonly number[] = [0, 1]): Promise<void> {
     const table = await this.#target.describe(this.#tables.nameOf(copy));
     for (const slot of slots) await this.#drop(this.workName(copy, table, slot));
+  }
+
+  /** @throws Misfit if the user has added something to `table` that would be lost if `next` replaced it */
+  async #refuseLosses(table: Table, next: Table): Promise<void> {
+    const columns = [...table.columns.values()].filter(
+      ({ name, isOwn }) => !isOwn && !this.#target.columnOf(next, name),
+    );
+    const lost = [...columns.map(({ name }) => `column ${name}`), ...(await this.#target.additionsTo(table))];
+    if (lost.length === 0) return;
+    throw new Misfit(
+      `a rebuild would lose what the sink has not created: ${lost.join(", ")}. ` +
+        `Drop that from ${table.quotedName}, and add it again after the rebuild`,
+    );
   }
 
   async #drop(name: TargetName): Promise<void> {

@@ -60,6 +60,8 @@ export class JdbcSinkTask implements SinkTask {
   readonly #signal: AbortSignal;
   readonly #pauses: PauseControl;
   readonly #formerWaits: FormerWaits;
+  /** By topic: a partition that was opened since the last upkeep. */
+  readonly #unregistered = new Map<string, TopicPartition>();
   #upkeepMs = -Infinity;
   /** About the copies. */
   #warning: string | null = null;
@@ -81,7 +83,10 @@ export class JdbcSinkTask implements SinkTask {
   }
 
   async open(partitions: readonly TopicPartition[]): Promise<undefined> {
-    if (followsKeys(this.options)) for (const partition of partitions) this.#formerWaits.open(partition);
+    for (const partition of followsKeys(this.options) ? partitions : []) {
+      this.#formerWaits.open(partition);
+      this.#unregistered.set(partition.topic, partition);
+    }
   }
 
   async put(records: readonly SinkRecord[]): Promise<void> {
@@ -168,6 +173,10 @@ export class JdbcSinkTask implements SinkTask {
     if (!followsKeys(this.options) || !isDue) return;
     try {
       const writer = await this.#opened();
+      for (const [topic, partition] of this.#unregistered) {
+        this.#unregistered.delete(topic);
+        await writer.copies?.registerWritten(partition);
+      }
       const tables = (await writer.copies?.upkeep.run()) ?? [];
       const warning = incompleteWarning(tables);
       this.context.setTables?.(tables);

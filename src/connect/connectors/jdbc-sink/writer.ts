@@ -193,9 +193,10 @@ export class Writer {
           table = await tables.prepare(route.table, change, check);
         }
         if (table !== null) await copies?.foundTable(change, state);
-        const foreignKeys = copies !== null && change.isCaptured ? table?.foreignKeys : undefined;
-        if (typeof foreignKeys === "object") {
-          this.#pauses.pause(record, refusalOf(destination, foreignKeys));
+        const { foreignKeys, hiddenRows } = (copies !== null && change.isCaptured && table) || {};
+        const refusal = typeof foreignKeys === "object" ? foreignKeys : this.#options.deletes !== false && hiddenRows;
+        if (refusal) {
+          this.#pauses.pause(record, refusalOf(destination, refusal));
           continue;
         }
         if (table !== null && foreignKeys === "off") plan.unchecked.add(table);

@@ -126,7 +126,8 @@ export type CopyEvent = Readonly<
   | { type: "decided"; mode: CopySnapshot["mode"]; obsolete: readonly string[] }
   | { type: "columnsDropped"; names: readonly string[] }
   // All tasks have written their partitions up to the snapshot's end. `deletes` is null if the user has not chosen.
-  | { type: "written"; id: number; deletes: boolean | null; hasTables: boolean }
+  // `otherFeed` says which other sink writes the table, if one does.
+  | { type: "written"; id: number; deletes: boolean | null; hasTables: boolean; otherFeed?: string | null }
   | { type: "publishing" | "workDropped" | "tableMissing" | "tableCreated" }
   | { type: "sourceDropped"; mark: ReadingMark; end: SnapshotEnd; deletes: boolean }
   | { type: "renamed"; formerTopic: string; topics: CopyTopics }
@@ -328,6 +329,9 @@ function withGap(state: CopyState, { text, atMs, ends, precedesState }: CopyEven
 
 const mayOverlapGap = ({ first, gapEnds }: CopyState): boolean => gapEnds !== undefined && !isAtOrAbove(first, gapEnds);
 
+/** Whether the running snapshot is known to lack no record, before it has ended. */
+export const isWholeSoFar = (state: CopyState): boolean => state.snapshot?.isSpoiled === false && !mayOverlapGap(state);
+
 /** At the end of a snapshot: forgets the last gap if all later snapshots are known to begin after it. */
 function withoutPassedGap(state: CopyState): CopyState {
   const { gapEnds, end } = state;
@@ -337,7 +341,8 @@ function withoutPassedGap(state: CopyState): CopyState {
   return { ...state, gapEnds: gapEnds.map((offset, at) => Math.min(offset, end.offsets[at] ?? 0)) };
 }
 
-function written(state: CopyState, { id, deletes, hasTables }: CopyEvent & { type: "written" }): CopyStep {
+function written(state: CopyState, event: CopyEvent & { type: "written" }): CopyStep {
+  const { id, deletes, hasTables, otherFeed } = event;
   if (state.id !== id || state.snapshot === null) return { state };
   const { mode, hasRows, isSpoiled, isPublishing, lacksEarlierRecords } = state.snapshot;
   // A task has died while it published. If the new version is in place, the snapshot must end whatever came since.
@@ -349,6 +354,8 @@ function written(state: CopyState, { id, deletes, hasTables }: CopyEvent & { typ
   // A new sink has read the whole topic, in which compaction may have replaced every record of the snapshot.
   if (mode === "fresh") return { state: ended, effect: "discard" };
   if (!hasRows) return failed(faultOf("missedSnapshot"));
+  const mayRemove = mode === "upsert" ? deletes !== false : hasTables || !isPublishing;
+  if (otherFeed && mayRemove) return failed(faultOf("shared", otherFeed));
   if (mode === "upsert" && deletes === null) return failed(faultOf("skipped", UNCHOSEN_DELETES));
   if (mode === "upsert") return deletes ? failed(faultOf("routed")) : { state: ended, effect: "discard" };
   if (mode === "undecided") return { state: ended, effect: "empty" };

@@ -2,11 +2,13 @@
 import { messageOf } from "../../../../base/message-of.ts";
 import { ZERO_UUID } from "../../../../base/uuid.ts";
 import { formatPauseMark, parsePauseMark } from "../../../../protocol/own/pause-mark.ts";
+import { describeConfigs } from "../../../client/admin/configs.ts";
 import { listOffsets, offsetTimes } from "../../../client/admin/leaders.ts";
 import type { Client } from "../../../client/client.ts";
 import { fetchCommitted } from "../../../client/consumer/committed-offsets.ts";
 import { GroupConsumer } from "../../../client/consumer/group-consumer.ts";
 import type { AssignmentListener } from "../../../client/consumer/membership.ts";
+import type { PartitionFeed } from "../../../client/consumer/partition-feed.ts";
 import { PartitionProgress } from "../../../client/consumer/partition-progress.ts";
 import { Poller } from "../../../client/consumer/poller.ts";
 import { type FetchSettings, fetchSettings, offsetReset } from "../../../client/consumer/settings.ts";
@@ -16,12 +18,18 @@ import { partitionName } from "../../../client/topic-partitions.ts";
 import { RetriableError } from "../../api/errors.ts";
 import type { GapKind } from "../../api/gaps.ts";
 import type { RecordPosition, TopicPartition } from "../../api/records.ts";
+import { CompactionWatch } from "./compaction-watch.ts";
 import type { MarkedPosition, PausedConsumer } from "./pauses.ts";
 
 export interface SinkListener extends AssignmentListener {
   /** Called before the partition's next record is fetched. */
   missed(partition: TopicPartition, kind: GapKind, cause: string): void;
+  /** Whether the task keeps copies, which need each tombstone. */
+  needsTombstones(): boolean;
 }
+
+/** Kafka's default. */
+const DELETE_RETENTION_MS = 86_400_000;
 
 export class SinkConsumer implements PausedConsumer {
   readonly #client: Client;
@@ -32,11 +40,15 @@ export class SinkConsumer implements PausedConsumer {
   #topicIds = new Map<string, string | undefined>();
   /** The names of the partitions that begin at the start of their log, until that offset is known. */
   readonly #unplaced = new Set<string>();
+  /** Only of the partitions of compacted topics. */
+  readonly #watches = new Map<PartitionFeed, CompactionWatch>();
+  readonly #listener: SinkListener;
   #isWoken = false;
 
   constructor(client: Client, topics: Topics, listener: SinkListener, warn: (message: string) => void) {
     const reset = offsetReset(client.properties);
     this.#client = client;
+    this.#listener = listener;
     this.#fetchSettings = fetchSettings(client.properties);
     this.#poller = new Poller(client.ports.clock);
     this.#group = new GroupConsumer(client, {
@@ -52,6 +64,12 @@ export class SinkConsumer implements PausedConsumer {
       onMoved: ({ feed }) => {
         if (this.#unplaced.delete(partitionName(feed)) && feed.offset > 0)
           listener.missed(feed, "start", `the records before offset ${feed.offset} were deleted before the sink began`);
+      },
+      onFetch: () => {
+        const sentMs = Date.now();
+        return ({ feeds }) => {
+          for (const [feed, watch] of this.#watches) if (feeds.has(feed)) watch.fetched(sentMs);
+        };
       },
       watch: (task) => this.#poller.watch(task),
     });
@@ -118,6 +136,7 @@ export class SinkConsumer implements PausedConsumer {
   /** Reads each partition from its offset in `stored`, or else from the committed one. */
   async add(partitions: readonly TopicPartition[], stored: () => Promise<readonly RecordPosition[]>): Promise<void> {
     const storedOffsets = new Map<string, number>();
+    const retentions = await this.#deleteRetentions(partitions);
     const starts = await this.#group.findStarts(partitions, async (topics) => {
       for (const { topic } of partitions) this.#topicIds.set(topic, topics.get(topic)?.topicId);
       for (const each of await stored()) storedOffsets.set(partitionName(each), each.offset);
@@ -126,15 +145,34 @@ export class SinkConsumer implements PausedConsumer {
     const chosen = starts.flatMap((start) => {
       if (start.position === "earliest") this.#unplaced.add(partitionName(start));
       else this.#unplaced.delete(partitionName(start));
-      const { topic, partition, offset } = this.#group.add(start).feed;
+      const { feed } = this.#group.add(start);
+      const { topic, partition, offset } = feed;
       const isStored = start.committed !== undefined || (storedOffsets.get(partitionName(start)) ?? -1) >= 0;
+      const [retentionMs, metadata] = [retentions.get(topic), isStored ? (start.committed?.metadata ?? "") : null];
+      if (retentionMs !== undefined)
+        this.#watches.set(feed, new CompactionWatch(feed, retentionMs, metadata, Date.now()));
       return isStored || offset < 0 ? [] : { topic, partition, offset };
     });
     // Otherwise the next task with these partitions would start at a later end. A later commit makes up for a failure.
     await this.commit(chosen, this.#client.requestTimeoutMs).catch(() => {});
   }
 
+  /** By topic, of those that are compacted. A topic counts as that if the sink may not read its config. */
+  async #deleteRetentions(partitions: readonly TopicPartition[]): Promise<Map<string, number>> {
+    const topics = [...new Set(partitions.map(({ topic }) => topic))];
+    if (!this.#listener.needsTombstones()) return new Map();
+    const configs = await describeConfigs(this.#client, "topic", topics).catch(() => null);
+    const retentions = new Map<string, number>();
+    for (const topic of topics) {
+      const setting = (name: string) => configs?.get(topic)?.find((each) => each.name === name)?.value;
+      if (setting("cleanup.policy")?.includes("compact") ?? true)
+        retentions.set(topic, Number(setting("delete.retention.ms") ?? DELETE_RETENTION_MS));
+    }
+    return retentions;
+  }
+
   remove(partitions: readonly TopicPartition[]): void {
+    for (const { feed } of this.#group.ownedOf(partitions)) this.#watches.delete(feed);
     this.#group.remove(this.#group.ownedOf(partitions));
     this.#topicIds = new Map(Array.from(this.#group.owned.values(), ({ feed }) => [feed.topic, feed.topicId]));
   }
@@ -175,9 +213,12 @@ export class SinkConsumer implements PausedConsumer {
       current.flatMap((progress) => {
         const { feed, resolved: offset, isLost } = progress;
         const mark = marks.get(partitionName(feed));
-        if (isLost || mark === undefined) return group.commits.uncommitted([progress]);
+        const watch = this.#watches.get(feed);
+        if (isLost || (mark === undefined && watch === undefined)) return group.commits.uncommitted([progress]);
+        if (mark === undefined && !progress.isUncommitted && !watch?.isDue(offset)) return [];
         const position = group.commits.positionOf({ topic: feed.topic, partition: feed.partition, offset });
-        return { ...position, metadata: [position.metadata || [], formatPauseMark(mark)].flat().join() };
+        const parts = [position.metadata, watch?.markAt(offset), mark && formatPauseMark(mark)];
+        return { ...position, metadata: parts.filter(Boolean).join() };
       });
     await group.commits.commit(due, timeoutMs);
   }
@@ -203,6 +244,19 @@ export class SinkConsumer implements PausedConsumer {
     for (let more = records; more.length > 0 && records.length < countMax; records = records.concat(more)) {
       more = this.#group.loop.take(countMax - records.length);
     }
+    if (this.#watches.size > 0) this.#watchCompaction(records);
     return records;
+  }
+
+  #watchCompaction(records: readonly ConsumerRecord[]): void {
+    const nowMs = Date.now();
+    for (const [feed, watch] of this.#watches) {
+      if (watch.mayLackTombstones(feed.buffered !== null, nowMs))
+        this.#listener.missed(feed, "missed", "compaction may have removed tombstones before the sink read them");
+    }
+    // A sink that is always a little behind is never caught up, but its records show how far.
+    const last = records.at(-1);
+    const feed = last && this.#group.owned.get(partitionName(last))?.feed;
+    if (last && feed) this.#watches.get(feed)?.reached(last.offset + 1, Math.min(nowMs, last.timestamp));
   }
 }

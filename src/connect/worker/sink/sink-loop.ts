@@ -114,6 +114,7 @@ export class SinkLoop implements TaskLoop {
       revoked: (removed: readonly TopicPartition[], isLost: boolean) =>
         this.#enqueue(() => this.#release(removed, isLost)),
       missed: (partition, kind, cause) => this.#pauses.addGap(partition, kind, cause),
+      needsTombstones: () => this.#task?.noteGap !== undefined && !this.#task.appends,
     };
     const client = await run.connect(plan.consumer);
     this.#consumer = new SinkConsumer(client, plan.topics, listener, run.warn);

@@ -18,7 +18,9 @@ export async function startCopySite(cleanups: (() => unknown)[]) {
     settings: { max_replication_slots: "40", max_wal_senders: "40", max_connections: "200" },
   });
   cleanups.push(() => server.dispose());
-  const broker = await startOdradek({ settings: { "num.partitions": "1", "group.initial.rebalance.delay.ms": "0" } });
+  const broker = await startOdradek({
+    settings: { "num.partitions": "1", "group.initial.rebalance.delay.ms": "0", "log.cleaner.backoff.ms": "200" },
+  });
   cleanups.push(() => broker.dispose());
   const { bootstrap } = broker;
   const settings = {

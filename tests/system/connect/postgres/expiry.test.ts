@@ -45,6 +45,28 @@ describe.skipIf(!hasPostgres())("after records have expired", () => {
     await settles();
   });
 
+  test("a sink whose tombstones were compacted away while it was stopped gets a snapshot", async () => {
+    const { db, source, sink, topic, settles } = await prepareCopy(site, "compacted", tableOf(10));
+    const configs = "cleanup.policy=compact delete.retention.ms=1 segment.ms=1 min.cleanable.dirty.ratio=0"
+      .split(" ")
+      .flatMap((config) => ["--config", config]);
+    await site.command("topics", "--create", "--topic", topic, ...configs);
+    await source.start();
+    await sink.start();
+    await settles();
+    await site.call("PUT", "compacted-sink/stop");
+    await until(async () => (await sink.status()) === undefined, 100);
+    await db.query("DELETE FROM t WHERE id > 5");
+    // The cleaner needs newer segments.
+    await until(async () => {
+      await db.query("UPDATE t SET n = n + 1 WHERE id = 1");
+      const values = await valuesOf(client, topic);
+      return values.length < 10 && !values.includes(null);
+    }, 300);
+    await site.call("PUT", "compacted-sink/resume");
+    await settles();
+  });
+
   const UNWRAP = { transforms: "u", "transforms.u.type": "io.debezium.transforms.ExtractNewRecordState" };
 
   test("so does a sink that takes its key from the value", async () => {

@@ -421,6 +421,30 @@ describe.skipIf(!hasPostgres())("the PostgreSQL sink", () => {
     expect(await rows("sourced")).toEqual([["3", "3"]]);
   });
 
+  test("refuses change events while row-level security hides rows from its user", async () => {
+    await server.query(`CREATE ROLE tenant LOGIN PASSWORD 'p'; CREATE TABLE secured (id int PRIMARY KEY);
+      GRANT ALL ON secured TO tenant;
+      ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY low ON secured USING (id < 5)`);
+    const url = `${server.jdbcUrl}?user=tenant&password=p`;
+    const raw = {
+      "connection.url": url,
+      "insert.mode": "upsert",
+      "primary.key.mode": "record_key",
+      "delete.enabled": "true",
+    };
+    const source = { connector: "postgresql" };
+    const record = { topic: "secured", key: { id: 1 }, value: { op: "c", after: { id: 1 }, source } };
+    const write = async () => {
+      const { task, seen } = await startSink(debezium, raw);
+      tasks.push(task);
+      await task.put([{ ...record, origin: { topic: "secured", partition: 0, offset: 0 } }]);
+      return [await server.query("TABLE secured"), seen.warning];
+    };
+    expect(await write()).toEqual([[], expect.stringContaining("row-level security may hide rows")]);
+    await server.query("CREATE POLICY odradek ON secured TO tenant USING (true)");
+    expect(await write()).toEqual([[{ id: "1" }], null]);
+  });
+
   describe("under migrations", () => {
     let count = 0;
     copyTests(async () => {

@@ -1,14 +1,12 @@
 /**
  * A table that has missed records of its topic takes no others, until a snapshot begins that is known to lack none.
- *
- * Say records expired, and the topic's one partition ended at offset 50 when the sink noticed. A snapshot is whole if
- * its first record is at 50 or later. That record may be filtered out, so a snapshot also counts as whole if it is
- * later than that of any record from 50 on.
+ * `copy-machine.ts` decides which one that is. This file gives it the records' events, and stores its state in a property.
  */
 import * as v from "valibot";
 import { type RecordGap, snapshotRequestOf } from "../../../api/gaps.ts";
 import type { SinkRecord } from "../../../api/records.ts";
 import type { TableState } from "../../../api/table-state.ts";
+import { type CopyState, isWholeSoFar, NEW_SNAPSHOT, newCopy, stepCopy } from "../../sink-support/copy-machine.ts";
 import { beginsReading, type ReadingMark } from "../../sink-support/readings.ts";
 import { rereadRemedy } from "../../sink-support/table-states.ts";
 import { MISSED } from "../table/properties.ts";
@@ -19,14 +17,48 @@ const missedSchema = v.object({
   reason: v.string(),
   atMs: v.number(),
   ends: v.array(v.number()),
-  /** The snapshot id of the first record that a task has seen at or above `ends`. */
-  seenId: v.optional(v.number()),
-  /** That record was a row of its snapshot, so the snapshot that was requested may not have repaired the table. */
-  wasInSnapshot: v.optional(v.boolean()),
+  /** The latest snapshot since the gap, in the terms of `CopyState`. Releases up to 1.0.0-rc.3 did not store it. */
+  latest: v.optional(
+    v.object({
+      id: v.number(),
+      hasRows: v.boolean(),
+      isSpoiled: v.boolean(),
+      end: v.nullable(v.object({ followsGap: v.optional(v.boolean()) })),
+    }),
+  ),
   /** Of the first snapshot that is known to be whole. */
   wholeId: v.optional(v.number()),
 });
 type Missed = v.InferOutput<typeof missedSchema>;
+
+/** `readingId` is that of the snapshot that the table is built from. */
+function copyStateOf({ sourceTopic, ends, latest }: Missed, readingId: number): CopyState {
+  const state = { ...newCopy({ topic: sourceTopic, sourceTopic }), id: readingId, gapEnds: ends };
+  if (latest === undefined || latest.id <= readingId) return state;
+  const { id, hasRows, isSpoiled, end } = latest;
+  const snapshot = { ...NEW_SNAPSHOT, mode: "undecided", hasRows, isSpoiled } as const;
+  return { ...state, id, snapshot, end: end && { ...end, offsets: ends, timestamp: null } };
+}
+
+/** Null if the record shows nothing new. */
+function afterRecord(missed: Missed, readingId: number, record: SinkRecord, mark: ReadingMark): Missed | null {
+  const [before, position, { id }] = [copyStateOf(missed, readingId), record.origin, mark];
+  let state = before;
+  if (id > state.id) {
+    const topics = { topic: before.topic, sourceTopic: before.sourceTopic };
+    // The table has taken no record of the earlier snapshot, so there is nothing to wait for or to publish.
+    state = stepCopy(state, { type: "written", id: state.id, deletes: false, hasTables: false }).state;
+    state = stepCopy(state, { type: "began", id, topics, supersedes: true, table: "present" }).state;
+  }
+  if (beginsReading(record, mark)) state = stepCopy(state, { type: "firstRecord", id, position }).state;
+  const end = mark.phase === "open" ? null : { offsets: missed.ends, timestamp: null };
+  state = stepCopy(state, { type: "progressed", mark, end, position }).state;
+  if (state.snapshot === null || state.id !== id) return null;
+  if (isWholeSoFar(state)) return { ...missed, wholeId: id };
+  const { hasRows, isSpoiled } = state.snapshot;
+  const latest = { id, hasRows, isSpoiled, end: state.end && { followsGap: state.end.followsGap === true } };
+  return Bun.deepEquals(latest, missed.latest) ? null : { ...missed, latest };
+}
 
 export class MissedRecords {
   readonly #table: Table;
@@ -43,12 +75,13 @@ export class MissedRecords {
   get state(): TableState | null {
     const missed = this.#standing;
     if (missed === null) return null;
-    const { sourceTopic: topic, reason, atMs, seenId, wasInSnapshot } = missed;
+    const { sourceTopic: topic, reason, atMs, latest } = missed;
+    const failedId = latest?.hasRows && (latest.isSpoiled || latest.end !== null) ? latest.id : 0;
     return {
       ...{ table: this.#table.name, topic, state: "incomplete", reason },
       remedy: `${rereadRemedy(topic)}. Or, to go on without those records, remove the table property ${MISSED}`,
       // A task that did not know of the gap may have taken the requested snapshot, without noting that it was whole.
-      snapshotRequest: snapshotRequestOf(atMs, Math.max(this.#table.readingId, (wasInSnapshot && seenId) || 0)),
+      snapshotRequest: snapshotRequestOf(atMs, Math.max(this.#table.readingId, failedId)),
     };
   }
 
@@ -64,14 +97,12 @@ export class MissedRecords {
 
   /** Stores what the record shows about the snapshots. Returns whether the table may take it. */
   async admits(record: SinkRecord, mark: ReadingMark | null): Promise<boolean> {
-    const [{ partition, offset }, id] = [record.origin, mark?.id ?? 0];
-    await this.#update((missed) => {
-      if (missed === null || missed.wholeId !== undefined || offset < (missed.ends[partition] ?? 0)) return null;
-      const isWhole = mark !== null && (beginsReading(record, mark) || id > (missed.seenId ?? Infinity));
-      if (isWhole && id > this.#table.readingId) return { ...missed, wholeId: id };
-      if (missed.seenId !== undefined) return null;
-      return { ...missed, seenId: id, wasInSnapshot: mark !== null && mark.phase !== "done" };
-    });
+    const id = mark?.id ?? 0;
+    await this.#update((missed) =>
+      missed === null || missed.wholeId !== undefined || mark === null
+        ? null
+        : afterRecord(missed, this.#table.readingId, record, mark),
+    );
     const missed = this.#standing;
     return missed === null || id >= (missed.wholeId ?? Infinity);
   }

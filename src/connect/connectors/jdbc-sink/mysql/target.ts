@@ -189,6 +189,19 @@ export class MysqlTarget implements Target {
   /** Only the grants on the whole database apply to a new table, and those cover the copy too. */
   async makePrivate(): Promise<void> {}
 
+  /** MySQL has no grant for all users. A user with a grant on the whole database can read the table. */
+  async makePublic(): Promise<void> {}
+
+  async additionsTo(table: Table): Promise<string[]> {
+    const indexes = await this.query(
+      `SELECT DISTINCT INDEX_NAME FROM information_schema.STATISTICS ${this.#where(table)} AND INDEX_NAME <> 'PRIMARY'`,
+    );
+    const triggers = await this.query(`SELECT TRIGGER_NAME FROM information_schema.TRIGGERS
+      WHERE EVENT_OBJECT_SCHEMA = ${quoteText(table.schema ?? this.#database)}
+        AND EVENT_OBJECT_TABLE = ${quoteText(table.name)}`);
+    return [...indexes.map(([name]) => `index ${name}`), ...triggers.map(([name]) => `trigger ${name}`)];
+  }
+
   /** Privileges belong to a table's name. */
   async replace(table: Table, next: Table, spare: TargetName): Promise<void> {
     await this.query(`DROP TABLE IF EXISTS ${this.quote(spare)}`);

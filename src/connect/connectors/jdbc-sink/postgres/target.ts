@@ -12,22 +12,24 @@ import type { Group, Row } from "../rows.ts";
 import { columnText, newColumnType } from "../types.ts";
 import { AS_REPLICA, AS_USUAL, foreignKeyRuleOf, triggerSignatureSql } from "./foreign-keys.ts";
 import { keepingPrivileges, makePrivate } from "./privileges.ts";
+import { hiddenRowsOf, ROW_SECURITY_SIGNATURE } from "./row-security.ts";
 import { deleteSql, findSql, insertAbsentSql, insertSql, parametersOf, updateSql, upsertSql } from "./statements.ts";
 import { begin } from "./transaction.ts";
 
 interface PostgresTable extends Table {
   readonly oid: string;
-  /** Changes when a column is added, dropped, renamed or given another type, and with the foreign keys and triggers. */
+  /** Changes with the columns' names and types, and with the foreign keys, triggers and policies. */
   readonly signature: string;
 }
 
 const SIGNATURE = `(SELECT coalesce(sum(hashtextextended(attname::text, atttypid::int8)), 0)
-  FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0) + ${triggerSignatureSql("c.oid")} AS signature`;
+  FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0) + ${triggerSignatureSql("c.oid")}
+  + ${ROW_SECURITY_SIGNATURE} AS signature`;
 
 const FIND_SIGNATURES = `SELECT c.oid, ${SIGNATURE} FROM pg_class c WHERE c.oid = ANY ($1)`;
 
 const FIND_TABLE = `
-  SELECT c.oid, c.relkind, n.nspname, obj_description(c.oid, 'pg_class') AS comment, ${SIGNATURE}
+  SELECT c.oid, c.relkind, c.relrowsecurity, n.nspname, obj_description(c.oid, 'pg_class') AS comment, ${SIGNATURE}
   FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
   WHERE c.relname = $2 AND c.relkind IN ('r', 'p', 'v', 'f') AND n.nspname <> 'pg_catalog'
     AND (n.nspname = $1 OR $1 IS NULL AND n.nspname = ANY (current_schemas(false)))
@@ -191,6 +193,8 @@ export class PostgresTarget implements Target {
         uniqueKeys,
         comment: comment ?? "",
         foreignKeys: await foreignKeyRuleOf(this.#client, oid, quoteTable(nspname, name)),
+        hiddenRows:
+          found.relrowsecurity === "t" ? await hiddenRowsOf(this.#client, oid, quoteTable(nspname, name)) : null,
       };
     });
   }
@@ -243,6 +247,17 @@ export class PostgresTarget implements Target {
 
   makePrivate(work: TargetName, table: Table): Promise<void> {
     return makePrivate(this, this.quote(work), table);
+  }
+
+  async makePublic(name: TargetName): Promise<void> {
+    await this.query(`GRANT SELECT ON ${this.quote(name)} TO PUBLIC`);
+  }
+
+  async additionsTo({ oid }: PostgresTable): Promise<string[]> {
+    const rows = await this.query(`
+      SELECT format('index %s', indexrelid::regclass) FROM pg_index WHERE indrelid = ${oid} AND NOT indisprimary
+      UNION ALL SELECT format('trigger %I', tgname) FROM pg_trigger WHERE tgrelid = ${oid} AND NOT tgisinternal`);
+    return rows.map(([name]) => name as string);
   }
 
   replace(table: Table, next: Table): Promise<void> {
