@@ -1,4 +1,5 @@
 /** The life of a task on the worker: it runs the loop, reports its status and progress, and stops it in time. */
+import { afterDenial, type Denials } from "./denials.ts";
 import { traceOf } from "./record-errors.ts";
 import type { TaskRun } from "./task-run.ts";
 import type { TaskListener } from "./types.ts";
@@ -10,6 +11,8 @@ export interface TaskLoop {
   stopPlugin(): Promise<void>;
 }
 
+type StartAgain = (denials: Denials | null) => void;
+
 const PROGRESS_CHECK_MS = 1_000;
 /** A change of numbers alone is reported at every fifth check. */
 const CHECKS_PER_REPORT = 5;
@@ -18,17 +21,20 @@ export class RunningTask {
   readonly run: TaskRun;
   readonly #ended: Promise<void>;
   readonly #stopCalled = Promise.withResolvers<void>();
+  readonly #denials: Denials | null;
   #loop: TaskLoop | null = null;
 
-  /** `startAgain` replaces this with a new run of the task. */
+  /** `startAgain` replaces this with a new run of the task. `denials` are those of the earlier runs. */
   constructor(
     run: TaskRun,
     createLoop: () => Promise<TaskLoop>,
     listener: TaskListener,
     stopTimeoutMs: number,
-    startAgain: () => void,
+    startAgain: StartAgain,
+    denials: Denials | null = null,
   ) {
     this.run = run;
+    this.#denials = denials;
     this.#ended = this.#supervise(this.#execute(createLoop), stopTimeoutMs, startAgain);
     void this.#reportProgress(listener);
   }
@@ -50,8 +56,9 @@ export class RunningTask {
     await this.#stopPlugin();
   }
 
-  async #supervise(executed: Promise<void>, stopTimeoutMs: number, startAgain: () => void): Promise<void> {
+  async #supervise(executed: Promise<void>, stopTimeoutMs: number, startAgain: StartAgain): Promise<void> {
     const { run } = this;
+    const startMs = performance.now();
     await Promise.race([executed, run.stopRequested()]);
     // An error during a requested stop is logged, and the task is not FAILED: it may run elsewhere by now.
     const { failure } = run;
@@ -68,12 +75,18 @@ export class RunningTask {
         `The task starts again in ${run.restartDelayMs} ms, after this failure: ${traceOf(failure.cause)}`,
       );
       if (await endsWithin(this.#stopCalled.promise, run.restartDelayMs)) run.report("UNASSIGNED");
-      else startAgain();
+      else startAgain(null);
       return;
     }
     if (failure !== null) {
-      run.log("error", `The task failed, and stays down until it is restarted: ${traceOf(failure.cause)}`);
-      run.report("FAILED", traceOf(failure.cause));
+      const { hasDelivered, retries } = run;
+      const [nowMs, trace] = [performance.now(), traceOf(failure.cause)];
+      const denied = retries && { ...retries, cause: failure.cause, hasDelivered, runMs: nowMs - startMs };
+      const next = denied && afterDenial(denied, this.#denials, nowMs);
+      const outlook = next === null ? "stays down until it is restarted" : `starts again in ${next.delayMs} ms`;
+      run.log("error", `The task failed, and ${outlook}: ${trace}`);
+      run.report("FAILED", next === null ? trace : `${trace}\nThe worker starts the task again by itself.`);
+      if (next !== null && !(await endsWithin(this.#stopCalled.promise, next.delayMs))) startAgain(next);
       return;
     }
     if (lastFailure !== null) run.log("warn", `Error while the task stopped: ${traceOf(lastFailure.cause)}`);

@@ -52,6 +52,10 @@ export class TaskRun {
   isPluginBroken = false;
   /** Set if the cause of the failure passes, so that the worker starts the task again after this time. */
   restartDelayMs: number | null = null;
+  /** See `DeniedRun`. */
+  hasDelivered = false;
+  /** Null until its settings have been read. */
+  retries: { readonly timeoutMs: number; readonly delayMaxMs: number } | null = null;
   /** Called when the task must stop, pause or resume. */
   onChange: () => void = () => {};
   readonly stalls = new Stalls();

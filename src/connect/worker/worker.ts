@@ -10,6 +10,7 @@ import { ConfigReader, type Redact, redacting } from "./config/config-reader.ts"
 import { converterRoles } from "./config/processing-config.ts";
 import { surroundingsOf } from "./config/variables.ts";
 import { ConnectorAdmin } from "./connector-admin.ts";
+import type { Denials } from "./denials.ts";
 import { FileOffsetStore } from "./offsets/file-store.ts";
 import type { OffsetStore } from "./offsets/offset-store.ts";
 import { TopicOffsetStore } from "./offsets/topic-store.ts";
@@ -146,7 +147,7 @@ export class Worker implements TaskRunner {
     });
   }
 
-  startTask(start: TaskStart): void {
+  startTask(start: TaskStart, denials: Denials | null = null): void {
     const { log, listener } = this.#options;
     const id = { connector: start.connector.name, task: start.task };
     const previous = this.#tasks.get(keyOf(id));
@@ -156,8 +157,8 @@ export class Worker implements TaskRunner {
       return await this.#createLoop(run, start);
     };
     const stopTimeoutMs = this.#configs.sources.config["task.shutdown.graceful.timeout.ms"];
-    const startAgain = (): void => this.startTask({ ...start, isPaused: run.isPaused });
-    this.#tasks.set(keyOf(id), new RunningTask(run, createLoop, listener, stopTimeoutMs, startAgain));
+    const startAgain = (all: Denials | null): void => this.startTask({ ...start, isPaused: run.isPaused }, all);
+    this.#tasks.set(keyOf(id), new RunningTask(run, createLoop, listener, stopTimeoutMs, startAgain, denials));
   }
 
   async stopTask(id: TaskId): Promise<void> {
@@ -209,6 +210,10 @@ export class Worker implements TaskRunner {
     });
     run.redact = open.redact;
     const plan = await this.#configs.plan(open, start.task);
+    run.retries = {
+      timeoutMs: plan.errors["errors.retry.timeout"],
+      delayMaxMs: plan.errors["errors.retry.delay.max.ms"],
+    };
     for (const role of converterRoles) {
       const ignored = Object.keys(plan.raw).find((name) => name.startsWith(`${role}.converter.`));
       if (ignored === undefined || plan.common[`${role}.converter`]) continue;

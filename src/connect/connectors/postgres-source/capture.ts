@@ -184,7 +184,9 @@ export class Capture {
     if (sqlState(error) === OBJECT_IN_USE) {
       this.slotBusySince ??= Date.now();
       if (Date.now() - this.slotBusySince >= this.config["slot.max.retries"] * this.config["slot.retry.delay.ms"]) {
-        throw new Error(`${error.message}. Each connector needs a slot.name of its own.`);
+        throw new Error(`${error.message}. Each connector needs a slot.name of its own.`, {
+          cause: { code: OBJECT_IN_USE },
+        });
       }
     } else if (!isTransient(error) && !(error instanceof RetriableError) && sqlState(error) !== QUERY_CANCELED) {
       throw error;

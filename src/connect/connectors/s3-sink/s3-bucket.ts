@@ -102,7 +102,7 @@ export class S3Bucket implements Bucket {
 
   async put(key: string, chunks: readonly Uint8Array[]): Promise<void> {
     const sizeBytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
-    await new Upload(this.client, this.location, key, sizeBytes).run(chunks).catch((error) => this.fail(error, false));
+    await new Upload(this.client, this.location, key, sizeBytes).run(chunks).catch((error) => this.fail(error, null));
   }
 
   close(): void {
@@ -120,22 +120,22 @@ export class S3Bucket implements Bucket {
     codes: readonly string[],
     run: (client: S3Client) => Promise<Result>,
   ): Promise<Result | null> {
-    let isLasting = false;
+    let lastingStatus: number | null = null;
     const attempt = (client: S3Client): Promise<Result | null> =>
       run(client).catch((cause: unknown) => {
         const { status, code } = statusOf(cause);
         if (codes.includes(code)) return null;
-        isLasting = LASTING_STATUSES.includes(status) && !PASSING_CODES.includes(code);
+        lastingStatus = LASTING_STATUSES.includes(status) && !PASSING_CODES.includes(code) ? status : null;
         throw cause;
       });
-    return this.client.request(what, action, attempt).catch((error) => this.fail(error, isLasting));
+    return this.client.request(what, action, attempt).catch((error) => this.fail(error, lastingStatus));
   }
 
-  private fail(error: unknown, isLasting: boolean): never {
+  private fail(error: unknown, lastingStatus: number | null): never {
     if (!(error instanceof StoreError)) throw error;
     const message = `S3 bucket ${this.location.bucket}: ${reworded(error.message)}`;
-    throw isLasting
-      ? new Error(message)
+    throw lastingStatus !== null
+      ? Object.assign(new Error(message), { status: lastingStatus })
       : new RetriableError(message, { retryAfterMs: this.config["retry.backoff.ms"] });
   }
 }

@@ -52,7 +52,9 @@ export class DeadLetters {
     const place = placeOf(record);
     const delivered = (cause: Error | null): void => {
       if (cause === null) return;
-      this.#failure ??= new Error(`Cannot write ${place} to the dead-letter topic ${this.#topic}: ${cause.message}`);
+      this.#failure ??= new Error(`Cannot write ${place} to the dead-letter topic ${this.#topic}: ${cause.message}`, {
+        cause,
+      });
       this.#run.fail(this.#failure);
     };
     this.#run.count("deadletterqueue-produce-requests");

@@ -219,6 +219,7 @@ export class SinkLoop implements TaskLoop {
     for (const topic of new Set(fetched.map((record) => record.topic))) this.#run.topicUsed(topic);
     this.#run.count("sink-record-read-total", readCount);
     this.#run.count("sink-record-send-total", sentCount);
+    this.#run.hasDelivered ||= sentCount > 0;
     this.#unprocessed = [];
     this.#retry = null;
     this.#lastPutMs = performance.now();

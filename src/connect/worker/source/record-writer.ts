@@ -139,6 +139,7 @@ export class RecordWriter {
     return (error) => {
       if (error === null) {
         poll.outstanding--;
+        this.#run.hasDelivered = this.#plan.transactionMs === null;
         return;
       }
       const place = placeOf(topic, row !== null && bytes === null ? `${row}, or a later row` : row, bytes);

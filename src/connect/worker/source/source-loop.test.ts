@@ -191,6 +191,17 @@ describe("at least once", () => {
     expect(await stored(connector)).toBeUndefined();
   });
 
+  test("a task that an ACL has failed goes on by itself when the right is granted", async () => {
+    await broker.createTopic({ name: "granted" });
+    await broker.faults.add({ api: "Produce", topic: "granted", error: "TOPIC_AUTHORIZATION_FAILED" });
+    const source = script("granted", ["a", "b"]);
+    await run("granted", { "errors.retry.delay.max.ms": "50" });
+    await until(() => source.calls.filter((call) => call === "start 0").length > 2);
+    await broker.faults.clear();
+    await until(() => source.calls.includes("commit 2"));
+    expect(await values("granted")).toEqual(["a", "b"]);
+  });
+
   test("a task that does not stop in time can neither write nor commit", async () => {
     const { promise: held, resolve: release } = Promise.withResolvers();
     const source = script("stuck", ["a", "b", "c"], { beforePoll: (next) => next === 2 && held });

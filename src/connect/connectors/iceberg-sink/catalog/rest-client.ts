@@ -63,7 +63,9 @@ export class RestClient {
       (each) => each !== "",
     );
     const failure = `${request} failed with status ${status}: ${printable(`${reason}`, secrets)}`;
-    throw status >= 500 || status === 429 || status === 408 ? new RetriableError(failure) : new Error(failure);
+    throw status >= 500 || status === 429 || status === 408
+      ? new RetriableError(failure)
+      : Object.assign(new Error(failure), { status });
   }
 
   async #headersOf(url: string, body: string | undefined, options: RequestOptions): Promise<Properties> {
