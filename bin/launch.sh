@@ -21,6 +21,11 @@ find_bun() {
 find_bun || exec node "$root/bin/odradek.mjs" "$script" "$@"
 
 program=$root/dist/main.js
+# CLIENT_COMMANDS of bin/locate.cjs.
+case ${ODRADEK_IMAGE_SCRIPT-}$script in
+  kafka-topics.sh | kafka-consumer-groups.sh | kafka-configs.sh | kafka-acls.sh | kafka-get-offsets.sh | \
+    kafka-console-consumer.sh | kafka-console-producer.sh) program=$root/dist/client.js ;;
+esac
 [ -f "$program" ] && [ ! -f "$root/package-lock.json" ] || program=$root/src/main.ts
 
 ODRADEK_HANGUP=ignore

@@ -35,9 +35,21 @@ function locateBun() {
   );
 }
 
+/** Those of dist/client.js, which starts sooner because it has nothing else. launch.sh names their scripts too. */
+const CLIENT_COMMANDS = [
+  ...["topics", "consumer-groups", "configs", "acls", "get-offsets", "console-consumer", "console-producer"],
+  ...["produce", "consume", "lag"],
+];
+
+function bundleOf(command, env) {
+  if (command === "start") return "start.js";
+  // In the image, any script can be asked to serve.
+  return CLIENT_COMMANDS.includes(command) && !env.ODRADEK_IMAGE_SCRIPT ? "client.js" : "main.js";
+}
+
 /** An installed package runs a bundle (tools/bundle.ts); a checkout always runs its current sources. */
-function locateProgram(command) {
-  const bundle = join(root, "dist", command === "start" ? "start.js" : "main.js");
+function locateProgram(command, env) {
+  const bundle = join(root, "dist", bundleOf(command, env));
   return !isCheckout() && existsSync(bundle) ? bundle : join(root, "src", "main.ts");
 }
 
@@ -51,7 +63,7 @@ function programCommand(args, env = process.env) {
   const lifetime = startsDaemon(args) ? [] : ["--no-orphans"];
   return {
     command: locateBun(),
-    args: [...lifetime, "--no-install", "--no-env-file", locateProgram(args[0]), ...args],
+    args: [...lifetime, "--no-install", "--no-env-file", locateProgram(args[0], env), ...args],
     // Bun reads bunfig.toml and tsconfig.json from its working directory, which must not be another project's.
     cwd: root,
     // Bun caches DNS results for 30 s. A peer in a container restarts at a new address, and a connection refused at
@@ -85,4 +97,4 @@ function packageNames() {
   return existsSync(loader) ? [name, `${name}-musl`] : [`${name}-musl`, name];
 }
 
-module.exports = { root, isCheckout, unsupportedReason, lookForBun, locateBun, programCommand };
+module.exports = { CLIENT_COMMANDS, root, isCheckout, unsupportedReason, lookForBun, locateBun, programCommand };

@@ -22,3 +22,4 @@ export function programCommand(
   args: readonly string[],
   env?: Environment,
 ): { command: string; args: string[]; cwd: string; env: Environment };
+export const CLIENT_COMMANDS: readonly string[];

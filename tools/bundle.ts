@@ -4,7 +4,9 @@
  * (bin/locate.cjs), so a stale bundle never runs.
  */
 import { dirname, join, relative, resolve } from "node:path";
+import { CLIENT_COMMANDS } from "../bin/locate.cjs";
 import manifest from "../package.json";
+import { findTool } from "../src/cli/command-list.ts";
 import { FEATURES_ENTRY, split } from "./bundle-features.ts";
 
 const root = join(import.meta.dir, "..");
@@ -26,6 +28,25 @@ const withoutTools: Bun.BunPlugin = {
   },
 };
 
+/** Leaves out what `src/main.ts` and the list of commands load for any other command than CLIENT_COMMANDS. */
+function onlyClientCommands(): Bun.BunPlugin {
+  const paths = CLIENT_COMMANDS.map((name) => /import\("(.*?)"\)/.exec(String(findTool(name)?.load))?.[1]);
+  const kept = new Map([
+    [program, ["./cli/run-command.ts", "./cli/frame/process-io.ts"]],
+    [join(root, "src/cli/command-list.ts"), paths],
+  ]);
+  return {
+    name: "only client commands",
+    setup(builder) {
+      builder.onResolve({ filter: /^\..*\.ts$/ }, ({ kind, importer, path }) =>
+        kind === "dynamic-import" && kept.get(importer)?.includes(path) === false
+          ? { path, external: true }
+          : undefined,
+      );
+    },
+  };
+}
+
 /** With the version in its name, a running broker cannot load the features of a package that replaced its own. */
 const featuresFile = `features-${manifest.version}.js`;
 
@@ -37,9 +58,15 @@ const common = {
   external: [...Object.keys(manifest.dependencies).filter((name) => !inlined.includes(name)), `./${featuresFile}`],
 } satisfies Partial<Bun.BuildConfig>;
 
-/** dist/main.js has every command; dist/start.js is for `odradek start`, and loads its features when they are used. */
+/**
+ * dist/main.js has every command, and dist/client.js the everyday ones. dist/start.js is for `odradek start`, and loads
+ * its features when they are used.
+ */
 export async function build(name: "main" | "start", outdir: string = join(root, "dist")): Promise<void> {
-  if (name === "main") return write(program, outdir, "main.js", []);
+  if (name === "main") {
+    await write(program, outdir, "client.js", [onlyClientCommands()]);
+    return write(program, outdir, "main.js", []);
+  }
   const { metafile } = await Bun.build({ ...common, entrypoints: [program], plugins: [withoutTools], metafile: true });
   const { broker, features } = split(root, program, metafile!.inputs, featuresFile);
   await write(program, outdir, "start.js", [withoutTools, broker]);

@@ -1,8 +1,10 @@
 /** The packed tarball, installed once in an empty folder. Needs the registry or npm's cache. */
+
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { eachCase, isLong } from "../../../base/testing/long.ts";
+import { CLIENT_COMMANDS } from "../../../bin/locate.cjs";
 import manifest from "../../../package.json";
 import { readBatches } from "../../../protocol/index.ts";
 import fixtures from "../../../protocol/records/testdata/batches.json";
@@ -104,10 +106,13 @@ test("it serves the console without its sources or libraries", async () => {
   expect(await consoleScript(summary)).toContain("Send your first record");
 });
 
-test.each(["main.js", "start.js"])("%s has bytecode, and does not name the directory where it was built", (name) => {
-  const program = readFileSync(join(installed, "dist", name), "utf8");
-  expect([program.includes("@bytecode"), program.includes(root)]).toEqual([true, false]);
-});
+test.each(["main.js", "client.js", "start.js"])(
+  "%s has bytecode, and does not name the directory where it was built",
+  (name) => {
+    const program = readFileSync(join(installed, "dist", name), "utf8");
+    expect([program.includes("@bytecode"), program.includes(root)]).toEqual([true, false]);
+  },
+);
 
 test("the broker's bundle leaves out the tools, and the other one runs them", () => {
   const modules = readFileSync(join(installed, "dist", "start.js"), "utf8").match(/^\/\/ src\/cli\/.*/gm);
@@ -116,6 +121,14 @@ test("the broker's bundle leaves out the tools, and the other one runs them", ()
   expect(modules).not.toContain("// src/cli/kafka-scripts/topics/command.ts");
   const list = ["topics", "--bootstrap-server", `localhost:${portOf(summary)}`, "--list"];
   expect(run(consumer, "node_modules/.bin/odradek", ...list).trim()).toBe("");
+});
+
+test("the everyday commands and their scripts run from a bundle without a node", () => {
+  expect(readFileSync(join(installed, "dist", "client.js"), "utf8")).not.toContain("// src/node/broker.ts");
+  for (const name of CLIENT_COMMANDS)
+    expect(run(consumer, "node_modules/.bin/odradek", name, "--help")).toContain(name);
+  const scripts = /^case .*?esac/ms.exec(readFileSync(join(installed, "bin/launch.sh"), "utf8"))[0];
+  expect(CLIENT_COMMANDS).toEqual(expect.arrayContaining(scripts.match(/(?<=kafka-)[\w-]+/g)));
 });
 
 test("it uploads to S3 with an instance role, and its bundle holds nothing of AWS's SDK", async () => {
