@@ -415,6 +415,7 @@ describe.each([1, 3])("on %d node(s)", (count) => {
       "GET /session",
       "GET /session/permissions",
       "GET /topics/{topic}/samples",
+      "POST /topics/{topic}/records/validate",
     ]);
     const open = [];
     for (const route of [...routes, "GET //"]) if ((await cluster.http[0](route)).status !== 401) open.push(route);

@@ -199,6 +199,9 @@ test("the console's check decodes with the node's registry", async () => {
   const check = async (site) =>
     (await site.http[0]("POST /topics/zeros/records/validate", { fields }, basic("admin"))).body;
   expect([await check(source), await check(target)]).toEqual([{ mismatch: 1 }, { mismatch: 0 }]);
+  const asClerk = (topic) => source.http[0](`POST /topics/${topic}/records/validate`, { fields }, basic("clerk"));
+  // A schema that the caller may not read decodes nothing.
+  expect([(await asClerk("zeros")).status, (await asClerk("c-any")).body]).toEqual([403, { mismatch: 0 }]);
 });
 
 test("a queue's dead letter is replayed as its job, and a restore says that jobs are delivered again", async () => {

@@ -204,6 +204,14 @@ describe("produce and consume", () => {
     expect(outputs).toEqual(["29\na\nb\n", "a\nb\n"]);
   });
 
+  test("an import registers its schema without a flag, as the cluster's first, and an export has it again", async () => {
+    const valueSchema = { schemaType: "AVRO", schema: '"string"' };
+    expect(await ok("topics --list")).not.toContain("_schemas");
+    await ok("topics --create named");
+    await ok("replay --file - --to named", JSON.stringify({ value: "\0\0\0\0\x07\x02a", valueSchema }));
+    expect(await records("named")).toMatchObject([{ valueDecoded: { text: '"a"', schemaId: 1 }, valueSchema }]);
+  });
+
   test("a topic's schema encodes and decodes without a flag, also for search", async () => {
     const fields = [{ name: "id", type: "long" }];
     await fetch(`http://localhost:${httpPort}/subjects/typed-value/versions`, {

@@ -132,6 +132,7 @@ const routes = [...readFileSync(join(root, "docs/generated/http-routes.md"), "ut
 
 /** They only ask. */
 const noChange = [
+  "POST /api/v1/topics/{topic}/records/validate",
   "POST /subjects/{subject}",
   "POST /compatibility/subjects/{subject}/versions",
   "POST /compatibility/subjects/{subject}/versions/{version}",
