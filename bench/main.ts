@@ -201,6 +201,7 @@ if (options.help) {
   console.log("npm run bench -- append [COMMIT [WORDS]] [--rounds N]");
   console.log("npm run bench -- services [COMMIT] [--rounds N] [--rate RECORDS] [--warm-up SECONDS] [--write]");
   console.log("npm run bench -- idle [COMMIT] [--rounds N]");
+  console.log("npm run bench -- instructions");
   console.log("npm run bench -- mirror");
   console.log("npm run bench -- distance [ROW]");
   console.log("npm run bench -- backup");
@@ -228,6 +229,10 @@ if (names[0] === "production") {
     const run: Run = { ...(await about()), load: [loadNow(), loadNow()] };
     await runProductionBench({ withApache: !options["odradek-only"], rounds, write: options.write, run });
   }
+  process.exit(0);
+}
+if (names[0] === "instructions") {
+  await (await import("./counts/instructions.ts")).runInstructionCount();
   process.exit(0);
 }
 if (names[0] === "append") {

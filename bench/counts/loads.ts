@@ -217,3 +217,15 @@ export const loads: readonly Load[] = [
   services(100),
   wide,
 ];
+
+/** The fixed cost of a replicated request. instructions.ts counts it. */
+export const oneAtATime: Load = {
+  name: "three replicas, 1 KB, one request at a time",
+  count: 1_000,
+  nodes: 3,
+  async prepare(bed) {
+    const [topic, channel] = [await Topic.create(bed, 1), bed.connect(1)];
+    const data = [{ index: 0, records: plainBatch(bed, 1, 1_000) }];
+    return (count) => repeat(count, () => topic.produce(channel, -1, data));
+  },
+};

@@ -106,17 +106,22 @@ function isNew(before: FetchParams | undefined, now: FetchParams): boolean {
 const topicKeyOf = ({ topic, topicId }: FetchParams): string => topic ?? topicId;
 
 function byTopic(wanted: readonly FetchParams[]): FetchTopic[] {
+  // Most incremental requests name one partition or none.
+  if (wanted.length <= 1) return wanted.map(withOnePartition);
   const topics = new Map<string, FetchTopic>();
   for (const each of wanted) {
-    let topic = topics.get(topicKeyOf(each));
-    if (topic === undefined) {
-      topic = { topic: each.topic ?? "", topicId: each.topicId, partitions: [] };
-      topics.set(topicKeyOf(each), topic);
-    }
-    topic.partitions.push(toFetchPartition(each));
+    const topic = topics.get(topicKeyOf(each));
+    if (topic === undefined) topics.set(topicKeyOf(each), withOnePartition(each));
+    else topic.partitions.push(toFetchPartition(each));
   }
   return [...topics.values()];
 }
+
+const withOnePartition = (wanted: FetchParams): FetchTopic => ({
+  topic: wanted.topic ?? "",
+  topicId: wanted.topicId,
+  partitions: [toFetchPartition(wanted)],
+});
 
 const toFetchPartition = (wanted: FetchParams): FetchPartition => ({
   partition: wanted.partition,

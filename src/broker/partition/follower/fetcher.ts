@@ -216,13 +216,14 @@ export class Fetcher {
     const ready: FetchState[] = [];
     let reportsSoon = false;
     let nextMs = Number.POSITIVE_INFINITY;
-    const { nodeId } = this.options;
-    const { excessMs } = this.options.quota;
+    const { nodeId, quota } = this.options;
+    let excessMs: number | undefined;
     for (const followed of this.session.isFull ? this.inFairOrder() : this.changed) {
       // Throttle only a replica that is outside the ISR and still catching up. `caughtUp` alone is not enough: each new
       // leader epoch resets it, such as the one that completes a reassignment.
       const isLimited = !followed.caughtUp && isThrottled(followed) && !followed.replica.role.isr.includes(nodeId);
-      const readyMs = Math.max(followed.delayedUntilMs, isLimited ? nowMs + excessMs : nowMs);
+      if (isLimited) excessMs ??= quota.excessMs;
+      const readyMs = Math.max(followed.delayedUntilMs, isLimited ? nowMs + (excessMs as number) : nowMs);
       const isBusy = this.logs.busy.has(followed);
       if (!isBusy && readyMs > nowMs) nextMs = Math.min(nextMs, readyMs);
       const isReady = !isBusy && readyMs <= nowMs && this.logs.ensureDurable(followed);
