@@ -25,7 +25,10 @@ function commandsOf(page: string, heading: string): string[] {
 }
 
 async function shell(line: string): Promise<string> {
-  const command = line.replaceAll("localhost:9092", cluster.node(1).bootstrap);
+  const { bootstrap } = cluster.node(1);
+  // The default address is not ours here.
+  const own = `export ODRADEK_BOOTSTRAP_SERVER=${bootstrap}\nodradek() { bin/odradek.mjs "$@"; }`;
+  const command = `${own}\n${line.replaceAll("localhost:9092", bootstrap)}`;
   const { exitCode, stdout, stderr } = await run(["sh", "-ec", `cd "$0"\n${command}`, path]);
   expect(exitCode, `${line}\n${stderr}`).toBe(0);
   return stdout;

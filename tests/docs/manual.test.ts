@@ -88,7 +88,8 @@ test.skipIf(!available("curl", has("curl")))(
     expect(await shell.run(get)).toContain('"hi"');
     expect(await consume("hello")).toBe("hi\n");
 
-    await shell.run(createTiered.replace("local.retention.ms=3600000", "local.retention.ms=1"));
+    const tiered = createTiered.replace("odradek topics", "$& --bootstrap-server localhost:9092");
+    await shell.run(tiered.replace("local.retention.ms=3600000", "local.retention.ms=1"));
     await produce("events");
     const log = join(shell.path, "data/events-0");
     await until(() => !readdirSync(log).includes("00000000000000000000.log"));

@@ -26,7 +26,7 @@ export function sectionOf(page: string, title: string): string {
 export const blocksOf = (text: string, language: string): string[] =>
   [...text.matchAll(new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, "gs"))].map(([, block]) => filled(block));
 
-/** As "Follow the other pages" in production-cluster.md says. */
+/** Some sections that the replay uses are written for a cluster that was set up by hand. */
 const forNode = (script: string): string =>
   script
     .replace(/ --bootstrap-server \S+| --command-config admin\.properties| --property schema.registry.url=\S+/g, "")

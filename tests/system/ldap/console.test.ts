@@ -38,7 +38,9 @@ test.skipIf(!hasOpenLdap() || !available("Chromium", chromiumPath !== null))(
       await send("7319052864201111");
       await send('{"id":1,"card":{"brand":"visa","number":"7319052864201111","cvv":"737"},"email":"a@example.org"}');
       const [rule] = blocksOf("masking.md", "yaml");
-      const [apply, grant] = blocksOf("masking.md", "sh")[0].split(/(?<!\\)\n/);
+      const [apply, grant] = blocksOf("masking.md", "sh")[0]
+        .split(/(?<!\\)\n/)
+        .map((line) => `${line} --bootstrap-server localhost:9092 --command-config admin.properties`);
       node.file("masks.yaml", rule.replace("value.card.brand", "value.brand"));
       expect((await node.odradek(apply)).stderr).toMatch(
         /masks.yaml:10: .*value.brand matches no field.* value.card.brand/,
