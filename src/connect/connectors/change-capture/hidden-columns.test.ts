@@ -17,12 +17,21 @@ test("a rule follows a column through renames of it and of its table, while the 
   const hidden = open(MASK);
   hidden.columnRenamed(table("users"), "card", "pan");
   hidden.tableRenamed(table("users"), table("people"), ["id", "pan"]);
-  hidden.columnRenamed(table("people"), "pan", "number");
+  hidden.columnRenamed(table("people"), "PAN", "number");
   hidden.columnRenamed(table("people"), "note", "text");
   const people = table("people", "id number text");
   expect([MASK, {}].map((raw) => hiddenOf(open(raw, hidden.state), people))).toEqual(["number", ""]);
   expect(hiddenOf(hidden, table("_people_gho", "id number"))).toBe("number");
   expect(hiddenOf(hidden, table("others", "card pan number"))).toBe("");
+});
+
+test("an include list needs the former name only of a column that it has left out", () => {
+  const hidden = open({ ...MASK, "column.include.list": "s.users.(id|card|note)" });
+  hidden.columnRenamed(table("users"), "card", "pan");
+  hidden.columnRenamed(table("users"), "pin", "note");
+  const later = open({ ...MASK, "column.include.list": "s.users.(id|pan|note)" }, hidden.state);
+  expect(["pan", "note"].map((column) => later.includes(table("users"), column))).toEqual([true, false]);
+  expect(later.hides(table("users"), "pan")).toBe(true);
 });
 
 test("stores no link that changes nothing, and none of a dropped partition", () => {

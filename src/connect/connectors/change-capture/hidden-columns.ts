@@ -27,13 +27,17 @@ const matchedTableSchema = v.object({
   isPartitioned: v.optional(v.boolean()),
 });
 
+const linksSchema = v.array(v.tuple([v.string(), v.string(), v.string()]));
+
 export const hiddenStateSchema = v.object({
   /** The tables in which a rule hides a column, as they were last seen. */
   matched: v.array(matchedTableSchema),
   /** A table, and the tables whose rules it has: its former names, or those of its partition tree. */
   tables: v.array(v.tuple([v.string(), v.array(v.string())])),
   /** A table, one of its columns, and a former name of that column. */
-  columns: v.array(v.tuple([v.string(), v.string(), v.string()])),
+  columns: linksSchema,
+  /** The same, where `column.include.list` has lacked the former name. */
+  unlisted: v.optional(linksSchema, []),
 });
 
 export type MatchedTable = v.InferOutput<typeof matchedTableSchema>;
@@ -41,6 +45,30 @@ export type HiddenState = v.InferOutput<typeof hiddenStateSchema>;
 
 /** The names that pt-online-schema-change and gh-ost give to the new copy of a table, and to the old table. */
 const MIGRATION_COPY = /^_+(.+)_(new|gho|old|del)$/;
+
+/** Links are stored in lower case. The rules ignore case, and MySQL's statements may spell a name in any. */
+const keyOf = (table: TableName): string => qualifiedName(table).toLowerCase();
+
+/** By table: each column with a former name. */
+type ColumnLinks = Map<string, (readonly [column: string, former: string])[]>;
+type StoredLinks = v.InferOutput<typeof linksSchema>;
+
+const storedLinks = (links: ColumnLinks): StoredLinks =>
+  [...links].flatMap(([table, own]) => own.map(([column, former]): StoredLinks[number] => [table, column, former]));
+
+function restoredLinks(stored: StoredLinks): ColumnLinks {
+  const links: ColumnLinks = new Map();
+  for (const [table, column, former] of stored) links.getOrInsert(table, []).push([column, former]);
+  return links;
+}
+
+/** The column's name, and all that it has had in these tables. The loop also visits the names that it adds. */
+function columnNames(links: ColumnLinks, tables: readonly string[], column: string): string[] {
+  const own = tables.flatMap((table) => links.get(table.toLowerCase()) ?? []);
+  const names = new Set([column]);
+  for (const name of names) for (const [later, former] of own) if (later === name.toLowerCase()) names.add(former);
+  return [...names];
+}
 
 type ColumnLists = Pick<RecordConfig, "column.include.list" | "column.exclude.list">;
 
@@ -67,8 +95,8 @@ export class HiddenColumns {
   readonly #warn: (message: string) => void;
   #matched = new Map<string, MatchedTable>();
   #formerTables = new Map<string, string[]>();
-  /** By table: each column with a former name. */
-  #formerColumns = new Map<string, (readonly [column: string, former: string])[]>();
+  #formerColumns: ColumnLinks = new Map();
+  #unlistedColumns: ColumnLinks = new Map();
 
   /** @throws ConfigError */
   constructor(config: RecordConfig, raw: RawConfig, warn: (message: string) => void) {
@@ -82,18 +110,17 @@ export class HiddenColumns {
 
   /** For the offset. Undefined if there is nothing to store. */
   get state(): HiddenState | undefined {
-    if (this.#matched.size + this.#formerTables.size + this.#formerColumns.size === 0) return undefined;
-    const columns = [...this.#formerColumns].flatMap(([table, links]) =>
-      links.map(([column, former]): [string, string, string] => [table, column, former]),
-    );
-    return { matched: this.matched, tables: [...this.#formerTables], columns };
+    const [columns, unlisted] = [storedLinks(this.#formerColumns), storedLinks(this.#unlistedColumns)];
+    const state = { matched: this.matched, tables: [...this.#formerTables], columns, unlisted };
+    return Object.values(state).every(({ length }) => length === 0) ? undefined : state;
   }
 
-  restore({ matched, tables, columns }: HiddenState = { matched: [], tables: [], columns: [] }): void {
+  restore(state: HiddenState | undefined): void {
+    const { matched = [], tables = [], columns = [], unlisted = [] } = state ?? {};
     this.#matched = new Map(matched.map((table) => [idOf(table), table]));
     this.#formerTables = new Map(tables.map(([table, formers]) => [table, [...formers]]));
-    this.#formerColumns = new Map();
-    for (const [table, column, former] of columns) this.#formerColumns.getOrInsert(table, []).push([column, former]);
+    this.#formerColumns = restoredLinks(columns);
+    this.#unlistedColumns = restoredLinks(unlisted);
   }
 
   get matched(): MatchedTable[] {
@@ -110,7 +137,7 @@ export class HiddenColumns {
     if (includes === null) return !this.#namesOf(table, column).some(excludes);
     // An include list names what may be sent, so it gives nothing to a partition or to a renamed table.
     const own = qualifiedName(table);
-    return this.#columnNames([own], column).every((name) => includes(`${own}.${name}`));
+    return columnNames(this.#unlistedColumns, [own], column).every((name) => includes(`${own}.${name}`));
   }
 
   /** The first rule that matches the column. */
@@ -134,7 +161,7 @@ export class HiddenColumns {
         `Column ${name}.${column} is left out, because it was ${name}.${former}, which column.include.list lacks. ` +
           "To capture it, add that name too",
       );
-      this.#linkColumn(table, former, column);
+      this.#linkColumn(this.#unlistedColumns, table, former, column);
     }
     this.sameColumn(table, former, column);
   }
@@ -143,15 +170,13 @@ export class HiddenColumns {
   sameColumn(table: TableName, other: string, column: string): void {
     const setting = other === column ? undefined : this.#hidingSetting(table, other);
     if (setting === undefined || setting === this.#hidingSetting(table, column)) return;
-    // With an include list, a link would also leave the column out if the list lacks the other name.
-    if (this.#lists.includes !== null && !this.includes(table, column) && !hidesValues(setting)) return;
-    this.#linkColumn(table, other, column);
+    this.#linkColumn(this.#formerColumns, table, other, column);
     this.#warnOfLink(setting, `${qualifiedName(table)}.${other}`, `${qualifiedName(table)}.${column}`);
   }
 
   /** `table` has, or may have, rows of `other`. `columns` are null if they are not known. */
   sharesRows(table: TableName, other: TableName, columns: readonly string[] | null): boolean {
-    const [name, otherName] = [qualifiedName(table), qualifiedName(other)];
+    const [name, otherName] = [keyOf(table), qualifiedName(other)];
     if (!this.hasRules || this.#tableNames(table).includes(otherName)) return false;
     const gains = (column: string): boolean => {
       const setting = this.#hidingSetting(other, column);
@@ -166,8 +191,8 @@ export class HiddenColumns {
   tableRenamed(former: TableName, table: TableName, columns: readonly string[] | null): void {
     if (this.sharesRows(table, former, columns) && columns !== null)
       this.#warnOfLink("Each mask and exclusion", qualifiedName(former), qualifiedName(table));
-    for (const [column, formerColumn] of this.#formerColumns.get(qualifiedName(former)) ?? [])
-      if (this.#lists.includes !== null) this.columnRenamed(table, formerColumn, column);
+    for (const [column, formerColumn] of this.#unlistedColumns.get(keyOf(former)) ?? [])
+      this.columnRenamed(table, formerColumn, column);
   }
 
   /** Stores the table's columns if a rule hides one. Call it once the links to its earlier form are stored. */
@@ -191,8 +216,8 @@ export class HiddenColumns {
 
   /** The stream has passed the drop of a partition. Without this, the links of old partitions would fill the offset. */
   unlink(table: TableName): void {
-    const name = qualifiedName(table);
-    if (this.#formerTables.values().some((formers) => formers.includes(name))) return;
+    const name = keyOf(table);
+    if (this.#formerTables.values().some((formers) => formers.includes(qualifiedName(table)))) return;
     if ([this.#formerTables.delete(name), this.#formerColumns.delete(name)].includes(true)) this.onChange();
   }
 
@@ -240,8 +265,8 @@ export class HiddenColumns {
     return this.#rules.find(({ setting, test }) => hidesValues(setting) && names.some(test))?.setting;
   }
 
-  #linkColumn(table: TableName, former: string, column: string): void {
-    this.#formerColumns.getOrInsert(qualifiedName(table), []).push([column, former]);
+  #linkColumn(links: ColumnLinks, table: TableName, former: string, column: string): void {
+    links.getOrInsert(keyOf(table), []).push([column.toLowerCase(), former]);
     this.onChange();
   }
 
@@ -254,21 +279,14 @@ export class HiddenColumns {
 
   #namesOf(table: TableName, column: string): string[] {
     const tables = this.#tableNames(table);
-    return this.#columnNames(tables, column).flatMap((name) => tables.map((each) => `${each}.${name}`));
+    return columnNames(this.#formerColumns, tables, column).flatMap((name) => tables.map((each) => `${each}.${name}`));
   }
 
-  /** The loops of this and the next method also visit the names that they add. */
+  /** The loop also visits the names that it adds. */
   #tableNames(table: TableName): string[] {
     const original = MIGRATION_COPY.exec(table.name)?.[1];
     const names = new Set([qualifiedName(table), ...(original === undefined ? [] : [`${table.schema}.${original}`])]);
-    for (const name of names) for (const former of this.#formerTables.get(name) ?? []) names.add(former);
-    return [...names];
-  }
-
-  #columnNames(tables: readonly string[], column: string): string[] {
-    const links = tables.flatMap((table) => this.#formerColumns.get(table) ?? []);
-    const names = new Set([column]);
-    for (const name of names) for (const [later, former] of links) if (later === name) names.add(former);
+    for (const name of names) for (const former of this.#formerTables.get(name.toLowerCase()) ?? []) names.add(former);
     return [...names];
   }
 }

@@ -39,7 +39,10 @@ export async function seeCatalog(
 /** Takes the changes of all tables, because a rename can bring one that is not captured into the captured ones. */
 export function followColumns(hidden: HiddenColumns, changes: readonly SchemaChange[]): void {
   for (const change of hidden.hasRules ? changes : []) {
-    if (change.kind === "alter") followClauses(hidden, change.table, change.clauses ?? []);
+    if (change.kind === "alter" && change.partitionTable !== undefined) {
+      hidden.sharesRows(change.table, change.partitionTable, null);
+      hidden.sharesRows(change.partitionTable, change.table, null);
+    } else if (change.kind === "alter") followClauses(hidden, change.table, change.clauses ?? []);
     else if (change.kind === "drop") hidden.forget(change.table);
     else if (change.kind === "rename") {
       const columns = hidden.lastSeen(change.table)?.columns ?? null;

@@ -30,7 +30,7 @@ import { formatLsn, type Lsn, parseLsn } from "./lsn.ts";
 import { MigrationWatch, SHAPES, walEnd } from "./migration-watch.ts";
 import { type MovedRowParts, MovedRows } from "./moved-rows.ts";
 import { hasFailoverSlot, offsetAt, parseOffset, withFailoverSlot } from "./offset.ts";
-import { capturedTables, preparePublication, publishedTables } from "./publication.ts";
+import { capturedTables, onlyListed, preparePublication, publishedTables } from "./publication.ts";
 import { MissingPublicationError, ReplicationStream } from "./replication-stream.ts";
 import { checkStandby, checkWalLevel } from "./server-check.ts";
 import { type Config, connectionOptions, tableFilterOf, takesSnapshot } from "./settings.ts";
@@ -304,7 +304,8 @@ export class Capture {
     try {
       const { lsn, tables } = await this.withReplication(async (replication) => {
         const { lsn, snapshotName } = await this.createSlot(replication, previous !== null);
-        return { lsn, tables: await beginSnapshot(client, snapshotName, this.config, this.filter) };
+        const tables = await beginSnapshot(client, snapshotName, this.config, this.filter);
+        return { lsn, tables: await onlyListed(queryOn(client), tables, this.config["publication.name"]) };
       });
       try {
         if (previous !== null) yield* this.changes(previous, lsn);
@@ -480,7 +481,7 @@ export class Capture {
         this.config["publication.name"],
         watch.earlierKey(relation),
       );
-      const uncertain = await watch.lineage.streamed(relation, table.unpublished ?? []);
+      const uncertain = await watch.lineage.streamed(relation, partitions, table.unpublished ?? []);
       watch.described(table, partitions);
       const columns = table.columns.map((column) => ({ ...column, isWithheld: uncertain.includes(column.name) }));
       const streamed = watched(events.table({ ...table, columns }, types), table);

@@ -7,7 +7,7 @@ import type { Database } from "./database.ts";
 import { loadTypes, type Query, type Table } from "./events/catalog.ts";
 import type { ChangePosition, Events, TableEvents } from "./events/changes.ts";
 import { parseOffset } from "./offset.ts";
-import { type CapturedTable, capturedTables, preparePublication } from "./publication.ts";
+import { type CapturedTable, capturedTables, loadMemberships, preparePublication } from "./publication.ts";
 import { type Config, tableFilterOf } from "./settings.ts";
 import { LOCK_NOT_AVAILABLE, loadForReading, publishedRows } from "./snapshot.ts";
 
@@ -66,6 +66,10 @@ export function chunkSource(
     listed = await capturedTables(query, config, filter);
     return listed;
   };
+  const isInPublishedSchema = async ({ oid }: CapturedTable): Promise<boolean> => {
+    const ways = (await loadMemberships(query, config["publication.name"], [oid])).get(oid) ?? [];
+    return ways.some((way) => way.startsWith("schema"));
+  };
   return {
     tables,
     isTransient,
@@ -103,8 +107,9 @@ export function chunkSource(
           ? "true"
           : await keyRange(query, captured, table.description.keyColumns, only ? "=" : ">", bounds);
       const sql = `SELECT ${columns.join(", ")} ${publishedRows(captured, loaded)} AND ${range} AND (${condition ?? "true"}\n) ORDER BY ${key} LIMIT ${size}`;
-      // A reading goes on, because sinks wait for its end. The table's state says that it is not published.
-      if (!isReading && !captured.isPublished)
+      // A table may be out of the publication for a moment, between two column lists or row filters. So a reading waits
+      // for it. Of any other table that is not published, it goes on, because sinks wait for its end.
+      if ((!isReading && !captured.isPublished) || (loaded.lacksEntry && !(await isInPublishedSchema(captured))))
         throw new Error(`publication ${config["publication.name"]} does not publish the table`);
       if (!isReading) return database.select(sql);
       const rows = await database.select(sql, READING_LOCK_MS);

@@ -130,7 +130,7 @@ export class ColumnLineage {
    * Call it for a Relation message, before its records are built. Returns the columns that may or may not be a hidden
    * one, which the records must leave out. That takes a dropped column, so a snapshot of the table follows.
    */
-  async streamed(relation: Relation, unpublished: readonly string[]): Promise<string[]> {
+  async streamed(relation: Relation, partitions: readonly number[], unpublished: readonly string[]): Promise<string[]> {
     const hidden = this.#hidden;
     if (!hidden.hasRules) return [];
     const shape = this.#shapes().find(({ oid }) => oid === relation.oid);
@@ -139,6 +139,9 @@ export class ColumnLineage {
     const present = await this.#followFamily(relation);
     const names = relation.columns.map(({ name }) => name);
     for (const other of [earlier, seen, present]) if (other) hidden.sharesRows(relation, other, other.columns);
+    // The change may be of a partition that has since been detached.
+    for (const other of hidden.matched)
+      if (partitions.includes(other.oid ?? 0)) hidden.sharesRows(relation, other, names);
     if (shape === undefined) this.#adoptIfLikePartition({ ...relation, columns: names });
 
     const uncertain: string[] = [];

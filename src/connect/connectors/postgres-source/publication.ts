@@ -73,6 +73,19 @@ export async function publishedTables(query: Query, name: string): Promise<"all"
   return rows[0]?.[0] === "t" ? "all" : rows.flatMap(([, oid]) => (oid ? Number(oid) : []));
 }
 
+/** Leaves out the tables that the publication's list lacks. The stream has none of their rows. */
+export async function onlyListed(
+  query: Query,
+  tables: readonly CapturedTable[],
+  name: string,
+): Promise<readonly CapturedTable[]> {
+  const listed = await publishedTables(query, name);
+  if (listed === null || listed === "all") return tables;
+  const oids = tables.map(({ oid }) => oid);
+  const memberships = await loadMemberships(query, name, oids);
+  return tables.filter(({ oid }) => memberships.has(oid));
+}
+
 /** The comment of a publication that the connector has created in place of one for all tables. */
 const STANDS_FOR_ALL = "odradek: connectors add the tables that they capture";
 

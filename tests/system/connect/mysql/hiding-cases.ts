@@ -26,6 +26,16 @@ export function hidingTests(flavor: string, database): void {
     expect((await source.take(1)).map(({ value }) => value.after)).toEqual([RENAMED]);
   });
 
+  test("masks and exclusions follow a partition into the table that it is exchanged with", async () => {
+    const db = await database(`${TABLE}; CREATE TABLE y LIKE x; ALTER TABLE x PARTITION BY HASH (id) PARTITIONS 1`);
+    const source = db.startAtDefaults(masksOf(db));
+    await source.streaming();
+    await db.query("ALTER TABLE x EXCHANGE PARTITION p0 WITH TABLE y");
+    const isMoved = ({ topic, value }) => topic.endsWith(".y") && value?.op === "r";
+    const records = await source.pollUntil((all) => all.some(isMoved));
+    expect(records.find(isMoved).value.after).toEqual({ id: 1, card: "***", note: "open" });
+  });
+
   const PARENT = "CREATE TABLE parent (id int PRIMARY KEY)";
   const DELETE = "DELETE FROM parent WHERE id = 1";
   test.each([

@@ -45,7 +45,7 @@ describe.skipIf(!hasPostgres())("after records have expired", () => {
     await settles();
   });
 
-  test("a sink whose tombstones were compacted away while it was stopped gets a snapshot", async () => {
+  test("sinks whose tombstones were compacted away while they were stopped get a snapshot", async () => {
     const { db, source, sink, topic, settles } = await prepareCopy(site, "compacted", tableOf(10));
     const configs = "cleanup.policy=compact delete.retention.ms=1 segment.ms=1 min.cleanable.dirty.ratio=0"
       .split(" ")
@@ -54,8 +54,19 @@ describe.skipIf(!hasPostgres())("after records have expired", () => {
     await source.start();
     await sink.start();
     await settles();
-    await site.call("PUT", "compacted-sink/stop");
-    await until(async () => (await sink.status()) === undefined, 100);
+    const lake = await icebergEndState(site.directory);
+    cleanups.push(lake.close);
+    const lakeHas = (count) => until(async () => (await lake.rows(topic)).length === count, { retries: () => true });
+    await site.call("PUT", "compacted-lake/config", {
+      ...lake.settings,
+      "connector.class": "IcebergSink",
+      topics: topic,
+    });
+    await lakeHas(10);
+    const sinks = ["compacted-sink", "compacted-lake"];
+    for (const name of sinks) await site.call("PUT", `${name}/stop`);
+    for (const name of sinks)
+      await until(async () => (await site.call("GET", `${name}/status`)).tasks.length === 0, 100);
     await db.query("DELETE FROM t WHERE id > 5");
     // The cleaner needs newer segments.
     await until(async () => {
@@ -63,8 +74,9 @@ describe.skipIf(!hasPostgres())("after records have expired", () => {
       const values = await valuesOf(client, topic);
       return values.length < 10 && !values.includes(null);
     }, 300);
-    await site.call("PUT", "compacted-sink/resume");
+    for (const name of sinks) await site.call("PUT", `${name}/resume`);
     await settles();
+    await lakeHas(5);
   });
 
   const UNWRAP = { transforms: "u", "transforms.u.type": "io.debezium.transforms.ExtractNewRecordState" };

@@ -64,6 +64,12 @@ const MIGRATIONS = {
     `ALTER TABLE root ATTACH PARTITION x DEFAULT; ${row(2)}`,
     { id: 1, card: "***", note: "open" },
   ],
+  "an attachment that ends before the source has read it": [
+    `${PLAIN}; CREATE TABLE root ${COLUMNS} PARTITION BY RANGE (id);
+      CREATE PUBLICATION dbz_publication FOR ALL TABLES WITH (publish_via_partition_root)`,
+    `ALTER TABLE root ATTACH PARTITION x DEFAULT; ${row(2)}; ALTER TABLE root DETACH PARTITION x; ${rename("card", "pan")}`,
+    { id: 1, pan: "***", note: "open" },
+  ],
 };
 
 /** As 1.0.0-rc.3 stored it. */
@@ -141,18 +147,31 @@ export function hidingTests({ database, start }: Sources): void {
   test("snapshots have the publication's columns and rows, and no generated column", async () => {
     const db = await database(`${PLAIN}; ${row(-1)}; UPDATE x SET note = 'secret' WHERE id < 0;
       CREATE TABLE g (id int PRIMARY KEY, twice int GENERATED ALWAYS AS (id * 2) STORED); INSERT INTO g VALUES (1);
-      CREATE PUBLICATION dbz_publication FOR TABLE t, g, x (id, note) WHERE (id > 0)`);
+      INSERT INTO t VALUES (1, 'secret'); CREATE PUBLICATION dbz_publication FOR TABLE g, x (id, note) WHERE (id > 0)`);
     const source = start(db);
+    const listed = () => source.tables.map(({ table }) => table).join();
     const rowsOf = (records) => records.map(({ value }) => [value.op, value.after]);
     expect(rowsOf(await source.streaming())).toEqual([
       ["r", { id: 1 }],
       ["r", { id: 1, note: "open" }],
     ]);
     await db.query(`${row(-2)}; ${row(2)}`);
-    expect([rowsOf(await source.take(1)), source.tables]).toEqual([[["c", { id: 2, note: "open" }]], []]);
+    expect([rowsOf(await source.take(1)), listed()]).toEqual([[["c", { id: 2, note: "open" }]], "public.t"]);
     await db.query("ALTER TABLE x RENAME note TO text");
-    const again = await source.pollUntil((records) => records.length > 0 && source.tables.length === 0);
+    const again = await source.pollUntil((records) => records.length > 0 && listed() === "public.t");
     expect(again.map(({ value }) => value.after)).toEqual([1, 2].map((id) => ({ id, text: "open" })));
+  });
+
+  test("a snapshot waits while its table is between two row filters", async () => {
+    const db = await database(`${PLAIN}; ${row(-1)}; CREATE PUBLICATION dbz_publication FOR TABLE t, x WHERE (id > 0)`);
+    const first = start(db);
+    await first.streaming();
+    await first.stop();
+    await db.query("ALTER PUBLICATION dbz_publication DROP TABLE x");
+    const source = start(db, { "odradek.reread.request.db.public.x": "1" }, first.offset);
+    const early = await source.pollUntil((all) => all.length > 0 || /delayed/.test(source.tables[0]?.reason));
+    await db.query("ALTER PUBLICATION dbz_publication ADD TABLE x WHERE (id > 0)");
+    expect([...early, ...(await source.take(1))].map(summary)).toEqual(["r x 1"]);
   });
 
   test.each([

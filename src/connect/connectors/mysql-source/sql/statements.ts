@@ -22,7 +22,13 @@ export type SchemaChange =
       readonly like?: TableName;
       readonly ifNotExists: boolean;
     }
-  | { readonly kind: "alter"; readonly table: TableName; readonly clauses: readonly Clause[] | null }
+  | {
+      readonly kind: "alter";
+      readonly table: TableName;
+      readonly clauses: readonly Clause[] | null;
+      /** A table whose rows become a partition, or which gets those of one. */
+      readonly partitionTable?: TableName;
+    }
   | { readonly kind: "rename"; readonly table: TableName; readonly to: TableName }
   | { readonly kind: "drop"; readonly table: TableName }
   | {
@@ -99,7 +105,8 @@ function parseAlterTable(tokens: Tokens, ignoresRows: boolean): Statement {
   const alteration = orNull(() => parseAlteration(tokens));
   if (alteration === null) return schema({ kind: "alter", table, clauses: null });
   const { clauses, renamedTo, unlogged = ignoresRows ? { operation: "ALTER IGNORE" } : undefined } = alteration;
-  const changes: SchemaChange[] = [{ kind: "alter", table, clauses: isOracle(tokens) ? null : clauses }];
+  const partition = alteration.unlogged?.other && { partitionTable: alteration.unlogged.other };
+  const changes: SchemaChange[] = [{ kind: "alter", table, clauses: isOracle(tokens) ? null : clauses, ...partition }];
   if (renamedTo !== undefined) changes.push({ kind: "rename", table, to: renamedTo });
   if (unlogged === undefined) return schema(...changes);
   const { operation, other } = unlogged;

@@ -66,6 +66,8 @@ export interface Table extends Relation {
   readonly isKeyDeferrable?: boolean;
   /** The condition of the publication's row filter. */
   readonly rowFilter?: string | null;
+  /** The publication names neither the table nor one above it. It may still have the table's schema. */
+  readonly lacksEntry?: boolean;
   /** The columns that the table has now, but that the publication does not send. */
   readonly unpublished?: readonly string[];
 }
@@ -187,7 +189,7 @@ export async function loadTable(query: Query, oid: number): Promise<Table | null
  * table's schema ignores the row filter. `to_jsonb` reads columns that older servers lack.
  */
 const publishedSql = (oid: number, publication: string): string => `
-  SELECT to_jsonb(p)->>'pubgencols', r.names, r.has_filter, r.prrelid, p.oid
+  SELECT to_jsonb(p)->>'pubgencols', r.names, r.has_filter, r.prrelid, p.oid, p.puballtables
   FROM pg_catalog.pg_publication p LEFT JOIN LATERAL (
     SELECT prrelid, j->>'prqual' IS NOT NULL AS has_filter,
       (SELECT json_agg(attname) FROM pg_catalog.pg_attribute
@@ -214,7 +216,7 @@ export async function loadPublishedTable(query: Query, oid: number, publication:
   const table = await loadTable(query, oid);
   const [entry] = table === null ? [] : await query(publishedSql(Math.trunc(oid), publication));
   if (table === null || entry === undefined) return table;
-  const [generatedMode, list, hasFilter, entryOid, publicationOid] = entry;
+  const [generatedMode, list, hasFilter, entryOid, publicationOid, hasAllTables] = entry;
   const listed = list ? (JSON.parse(list) as string[]) : null;
   const isSent = ({ name, isGenerated, isVirtual }: Column): boolean =>
     listed?.includes(name) ?? (!isGenerated || (generatedMode === "s" && !isVirtual));
@@ -227,6 +229,7 @@ export async function loadPublishedTable(query: Query, oid: number, publication:
     keyColumns: table.keyColumns.some((name) => unpublished.includes(name)) ? [] : table.keyColumns,
     rowFilter: filters[0]?.[0] ?? null,
     unpublished,
+    lacksEntry: hasAllTables !== "t" && !entryOid,
   };
 }
 
