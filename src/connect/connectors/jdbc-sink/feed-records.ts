@@ -66,7 +66,8 @@ export class FeedRecords {
       await target.exclusively(name, async () => {
         if (await target.exists(name)) return;
         await target.query(`CREATE TABLE ${target.quote(name)} (id char(16) PRIMARY KEY,
-          table_name ${target.nameType} NOT NULL, topic text NOT NULL, topic_id text NOT NULL, transforms text NOT NULL)`);
+          table_name ${target.nameType} NOT NULL, topic text NOT NULL, topic_id text NOT NULL,
+          transforms text NOT NULL)`);
         await target.makePublic(name);
       });
     } else if (isRecorded(await ownRecords())) return;

@@ -160,8 +160,12 @@ export class ColumnLineage {
         const isKey = isIdentity && relation.replicaIdentity !== "f";
         const mayBeHidden = [...namesIn(earlier), ...namesIn(present)].some((each) => hidden.hides(relation, each));
         if (mayBeHidden && !isKey && !hidden.hides(relation, name)) uncertain.push(name);
+        // The catalog will never show a rename in a table that is gone, but a copy of it may have the new name.
+        const isLastTrace = present === undefined && !earlier?.columns.includes(name);
+        for (const former of isLastTrace ? namesIn(earlier) : [])
+          if (!names.includes(former)) hidden.sameColumn(relation, former, name);
         // A new column may have been under a rule only by this name. The rule is kept for each column that it may be.
-        if (earlier?.columns.includes(name) || present?.columns.includes(name)) continue;
+        if (mayBeHidden || earlier?.columns.includes(name) || present?.columns.includes(name)) continue;
         for (const [number, later] of namesByNumber(present))
           if (numbers.includes(number) && !earlier?.numbers?.includes(number)) hidden.sameColumn(relation, name, later);
         continue;
@@ -220,14 +224,24 @@ export class ColumnLineage {
     for (const table of tables) hidden.see(withoutParents(table));
   }
 
-  /** A copy may have taken the table's name after a rename of a column that the source has not seen. */
+  /**
+   * A copy may have taken the table's name, with a rename of a column that the source has not seen. Columns keep their
+   * order, and added ones come last. So if (id, a, card, note) is now (id, x, y, z, note), `card` is `x` or `y`.
+   */
   #followReplacement(table: CatalogTable): void {
-    const before = this.#hidden.lastSeen(table)?.columns ?? [];
-    const changed = [...before.entries()].filter(([at, former]) => former !== table.columns[at]);
-    // A table with other columns too is no such copy.
-    if (before.length !== table.columns.length || changed.some(([, former]) => !this.#hidden.hides(table, former)))
-      return;
-    for (const [at, former] of changed) this.#hidden.sameColumn(table, former, table.columns[at] as string);
+    const hidden = this.#hidden;
+    const before = hidden.lastSeen(table)?.columns ?? [];
+    const isNew = (column: string): boolean => !before.includes(column);
+    // The table was created again with the name that the rule has.
+    if (before.length === 0 || table.columns.some((column) => isNew(column) && hidden.hides(table, column))) return;
+    let [start, goneCount] = [0, 0];
+    for (const former of before) {
+      if (table.columns.includes(former)) [start, goneCount] = [table.columns.indexOf(former) + 1, 0];
+      else {
+        const candidates = table.columns.slice(start, start + ++goneCount);
+        for (const column of candidates.filter(isNew)) hidden.sameColumn(table, former, column);
+      }
+    }
   }
 
   /**

@@ -8,7 +8,7 @@ export interface KnownColumns {
   /** The names by number, before the message and now. One is empty if the table was not known then, or is gone. */
   readonly earlier: ReadonlyMap<number, string>;
   readonly present: ReadonlyMap<number, string>;
-  /** The highest number that the table had used at the earlier time. */
+  /** The highest number that the table had used at the earlier time. 0 if `earlier` may be from after the message. */
   readonly columnCount: number;
   /** The same for the present. Null if the table is gone. */
   readonly presentCount: number | null;
@@ -28,7 +28,7 @@ export function possibleNumbers(names: readonly string[], known: KnownColumns): 
     (number) => number > columnCount || earlier.has(number),
   );
   const published = slots.filter((number) => present.has(number) && !unpublished.includes(present.get(number) ?? ""));
-  const lasting = published.filter((number) => earlier.has(number));
+  const lasting = published.filter((number) => number <= columnCount);
   // The publication may have had another list of columns.
   const required = lasting.length <= names.length ? lasting : [];
 

@@ -7,7 +7,7 @@ import { deepStrictEqual } from "node:assert";
 import { Dice } from "../../../../base/testing/dice.ts";
 import type { Model, RunContext } from "../../../../base/testing/model.ts";
 import type { SourceMap, SourceRecord } from "../../../../src/connect/api/records.ts";
-import { parseReadings, READINGS } from "../../../../src/connect/connectors/change-capture/reading-state.ts";
+import { parseReadings } from "../../../../src/connect/connectors/change-capture/reading-state.ts";
 import { written } from "../debezium/written.ts";
 import { RunningSource } from "../postgres/source-task.ts";
 import type { Dialect, Sandbox } from "./dialect.ts";
@@ -92,9 +92,10 @@ class Run {
       else {
         for (const verb of ["DELETE FROM", "DROP TABLE"]) await box.sql(`${verb} ${table}`);
         await tables.create(table, dice);
-        // PostgreSQL does not log a column's name until a row is written, so the source must see the table first.
-        if (this.#secrets !== null && box.settings["slot.name"]) await this.#restartAndStore();
       }
+      // PostgreSQL does not log a column's name until a row is written, so the source must see a new table first.
+      const isNewTable = kind === "online schema change" || kind === "create again";
+      if (isNewTable && this.#secrets !== null && box.settings["slot.name"]) await this.#restartAndStore();
       await tables.remember(table);
     }
   }
@@ -121,7 +122,11 @@ class Run {
   async finish(): Promise<void> {
     await this.#endPrepared(true);
     await this.#catchUp();
-    while (this.#started().metrics.get("IncrementalSnapshotTables")) await this.#catchUp();
+    const { metrics } = this.#started();
+    // A column that was withheld comes with the snapshot that follows.
+    const mayWithhold = this.#secrets !== null && this.#box.settings["slot.name"];
+    while (metrics.get("IncrementalSnapshotTables") || (mayWithhold && metrics.get("RereadTables")))
+      await this.#catchUp();
     await this.#catchUp();
     for (const table of TABLES) {
       const expected = (await this.#tables.rows(table)).map(({ id, rev }) => [id, rev]);
@@ -202,13 +207,15 @@ class Run {
     // PostgreSQL creates a slot only when no transaction is open.
     if (this.#mayBeInSnapshot && this.#box.settings["slot.name"]) await this.#endPrepared(true);
     const source = this.#started();
+    const offsetBefore = source.offset;
     const records = await source.poll();
     const { logs, warning, tables, dropped, offset } = source;
     const stored = offset && parseReadings(offset);
     refuseSecrets(JSON.stringify([records.map(written), logs, warning, tables, dropped, stored]));
-    // A worker stores only the offsets of whole polls, which have what the rules have matched.
-    const matches = this.#secrets && offset?.[READINGS] ? { [READINGS]: offset[READINGS] } : {};
-    this.#topic.push(...records.map((each) => ({ ...each, sourceOffset: { ...matches, ...each.sourceOffset } })));
+    // What the rules have matched is only in the offset of a whole poll, which is the one that a worker stores.
+    const storable = (record: SourceRecord): SourceRecord =>
+      this.#secrets === null ? record : { ...record, sourceOffset: record === records.at(-1) ? offset : offsetBefore };
+    this.#topic.push(...records.map(storable));
     return records;
   }
 
@@ -254,6 +261,7 @@ class Run {
       // A worker that dies before its first offset leaves rows that no later run knows about.
       if (length === 0) this.#topic.length = 0;
       if (length > this.#storedLength) this.#stored = (this.#topic[length - 1] as SourceRecord).sourceOffset;
+      if (this.#stored === null) this.#topic.length = 0;
       this.#storedLength = this.#topic.length;
       if (this.#stored?.odradek_row !== undefined) this.#context.count("resumed inside a transaction");
     }

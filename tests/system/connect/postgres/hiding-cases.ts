@@ -40,8 +40,8 @@ const MIGRATIONS = {
   "a copy that replaces the table after a rename": [
     PLAIN,
     `${rename("card", "pan")}; CREATE TABLE _x_new (LIKE x INCLUDING ALL); INSERT INTO _x_new TABLE x; DROP TABLE x;
-      ALTER TABLE _x_new RENAME TO x`,
-    { id: 1, pan: "***", note: "open" },
+      ALTER TABLE _x_new RENAME TO x; ALTER TABLE x ADD more int`,
+    { id: 1, pan: "***", note: "open", more: null },
   ],
   "a detached partition": [
     PARTITIONED,

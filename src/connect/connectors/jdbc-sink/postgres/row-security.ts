@@ -11,7 +11,8 @@ const FIND_HIDDEN = `
   WITH policies AS (
     SELECT polcmd, polpermissive, pg_get_expr(polqual, polrelid) = 'true' AS is_total FROM pg_policy
     WHERE polrelid = $1 AND polqual IS NOT NULL
-      AND EXISTS (SELECT FROM unnest(polroles) role WHERE CASE role WHEN 0 THEN true ELSE pg_has_role(role, 'USAGE') END))
+      AND EXISTS (SELECT FROM unnest(polroles) role
+        WHERE CASE role WHEN 0 THEN true ELSE pg_has_role(role, 'USAGE') END))
   SELECT quote_ident(current_user) AS login FROM unnest('{r,d}'::"char"[]) command
   WHERE row_security_active($1::oid)
     AND (NOT EXISTS (SELECT FROM policies WHERE polcmd IN (command, '*') AND polpermissive AND is_total)
