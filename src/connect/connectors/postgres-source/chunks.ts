@@ -4,7 +4,7 @@ import type { TableFilter, TableName } from "../change-capture/table-filter.ts";
 import { isTransient, sqlState } from "../postgres/connection.ts";
 import { quoteIdentifier, quoteLiteral, quoteTable } from "../postgres/identifiers.ts";
 import type { Database } from "./database.ts";
-import { loadTypes, type Query, type Table } from "./events/catalog.ts";
+import { loadPublishedTable, loadTypes, type Query, type Table } from "./events/catalog.ts";
 import type { ChangePosition, Events, TableEvents } from "./events/changes.ts";
 import { parseOffset } from "./offset.ts";
 import { type CapturedTable, capturedTables, loadMemberships, preparePublication } from "./publication.ts";
@@ -111,10 +111,11 @@ export function chunkSource(
       // for it. Of any other table that is not published, it goes on, because sinks wait for its end.
       if ((!isReading && !captured.isPublished) || (loaded.lacksEntry && !(await isInPublishedSchema(captured))))
         throw new Error(`publication ${config["publication.name"]} does not publish the table`);
-      if (!isReading) return database.select(sql);
-      const rows = await database.select(sql, READING_LOCK_MS);
-      // A migration between the description and the query also fails this check.
-      return (await isCurrent(captured)) ? rows : null;
+      const rows = await database.select(sql, isReading ? READING_LOCK_MS : 0);
+      // A migration between the description and the query may have given a column the name of another.
+      if (!Bun.deepEquals(await loadPublishedTable(query, captured.oid, config["publication.name"]), loaded))
+        return null;
+      return !isReading || (await isCurrent(captured)) ? rows : null;
     },
     async count(table) {
       const sql = `SELECT pg_catalog.count(*) ${publishedRows(...(described.get(table) as [CapturedTable, Table]))}`;
