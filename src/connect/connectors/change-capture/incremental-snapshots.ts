@@ -44,6 +44,8 @@ export interface ChunkSource<P extends Position> {
   describe(table: TableName): Promise<TableEvents<P> | null>;
   /** In the order of the key, with the texts that the stream has. Null if the table has changed since `describe`. */
   read(table: TableEvents<P>, request: ChunkRequest): Promise<readonly Row[] | null>;
+  /** Whether `read` refuses the table, because the stream is told to send none of its rows. */
+  isUnpublished?(table: TableEvents<P>): Promise<boolean>;
   /** The number of rows, from a query that neither sorts nor compares keys. */
   count(table: TableEvents<P>): Promise<number>;
   /** Inserts a row into the table of signals. */

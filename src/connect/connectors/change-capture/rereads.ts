@@ -301,11 +301,13 @@ export class Rereads<P extends Position> {
     return true;
   }
 
-  async #obstacleOf(reading: TableReading, { description }: TableEvents<P>): Promise<string | null> {
-    if (!hasChunkKey(description)) return "it has no primary key, and no unique index of NOT NULL columns";
+  async #obstacleOf(reading: TableReading, table: TableEvents<P>): Promise<string | null> {
+    if (!hasChunkKey(table.description)) return "it has no primary key, and no unique index of NOT NULL columns";
+    // The end of that blind spot begins a new reading.
+    if (reading.blindSpot?.isTotal && (await this.#parts.chunks.isUnpublished?.(table))) return "it is not published";
     if (reading.work !== "rows" || reading.after !== undefined) return null;
     const topic = this.#states.topicOf(reading);
-    const sharing = (await this.#parts.chunks.tables()).filter((table) => this.#states.topicOf(table) === topic);
+    const sharing = (await this.#parts.chunks.tables()).filter((each) => this.#states.topicOf(each) === topic);
     return sharing.length > 1 ? "another table has the same topic" : null;
   }
 

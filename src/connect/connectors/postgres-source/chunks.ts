@@ -51,6 +51,13 @@ async function keyRange(
   return `(${bounds.map((values) => conditionOf(values.map(quoteLiteral))).join(" OR ")})`;
 }
 
+/** Whether the publication had neither the table nor its schema when the table was described. */
+async function isUnlisted(query: Query, { oid, lacksEntry }: Table, publication: string): Promise<boolean> {
+  if (!lacksEntry) return false;
+  const ways = (await loadMemberships(query, publication, [oid])).get(oid) ?? [];
+  return !ways.some((way) => way.startsWith("schema"));
+}
+
 export function chunkSource(
   database: Database,
   config: Config,
@@ -66,12 +73,11 @@ export function chunkSource(
     listed = await capturedTables(query, config, filter);
     return listed;
   };
-  const isInPublishedSchema = async ({ oid }: CapturedTable): Promise<boolean> => {
-    const ways = (await loadMemberships(query, config["publication.name"], [oid])).get(oid) ?? [];
-    return ways.some((way) => way.startsWith("schema"));
-  };
+  const isUnpublished = (table: TableEvents): Promise<boolean> =>
+    isUnlisted(query, (described.get(table) as [CapturedTable, Table])[1], config["publication.name"]);
   return {
     tables,
+    isUnpublished,
     isTransient,
     isReadOnly,
     isLockTimeout: (error) => sqlState(error) === LOCK_NOT_AVAILABLE,
@@ -109,7 +115,7 @@ export function chunkSource(
       const sql = `SELECT ${columns.join(", ")} ${publishedRows(captured, loaded)} AND ${range} AND (${condition ?? "true"}\n) ORDER BY ${key} LIMIT ${size}`;
       // A table may be out of the publication for a moment, between two column lists or row filters. So a reading waits
       // for it. Of any other table that is not published, it goes on, because sinks wait for its end.
-      if ((!isReading && !captured.isPublished) || (loaded.lacksEntry && !(await isInPublishedSchema(captured))))
+      if ((!isReading && !captured.isPublished) || (await isUnpublished(table)))
         throw new Error(`publication ${config["publication.name"]} does not publish the table`);
       const rows = await database.select(sql, isReading ? READING_LOCK_MS : 0);
       // A migration between the description and the query may have given a column the name of another.

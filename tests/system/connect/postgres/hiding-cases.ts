@@ -169,7 +169,9 @@ export function hidingTests({ database, start }: Sources): void {
     await first.stop();
     await db.query("ALTER PUBLICATION dbz_publication DROP TABLE x");
     const source = start(db, { "odradek.reread.request.db.public.x": "1" }, first.offset);
-    const early = await source.pollUntil((all) => all.length > 0 || /delayed/.test(source.tables[0]?.reason));
+    const early = await source.pollUntil(
+      (all) => all.length > 0 || /cannot be read again/.test(source.tables[0]?.reason),
+    );
     await db.query("ALTER PUBLICATION dbz_publication ADD TABLE x WHERE (id > 0)");
     expect([...early, ...(await source.take(1))].map(summary)).toEqual(["r x 1"]);
   });
