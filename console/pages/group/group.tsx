@@ -10,7 +10,7 @@ import type {
   Rebalance,
 } from "../../../src/services/http/api-types.ts";
 import { groupPath, request } from "../../lib/api.ts";
-import { compact, count, dateTime, duration, seconds, totalLag, UNKNOWN } from "../../lib/format.ts";
+import { compact, count, dateTime, duration, plural, seconds, totalLag, UNKNOWN } from "../../lib/format.ts";
 import { useAllowsOn } from "../../lib/permissions.tsx";
 import { useResource } from "../../lib/resource.ts";
 import { navigate, topicUrl, withQuery } from "../../lib/router.ts";
@@ -81,6 +81,7 @@ function Details({ group }: { group: Group }): JSX.Element {
   return (
     <>
       <VerdictNotice group={group} />
+      <WithoutOffset offsets={group.offsets} />
       {group.offsets
         .filter(({ blockedBy }) => blockedBy !== null)
         .slice(0, 3)
@@ -127,6 +128,17 @@ function Details({ group }: { group: Group }): JSX.Element {
         </Loaded>
       </Card>
     </>
+  );
+}
+
+function WithoutOffset({ offsets }: Pick<Group, "offsets">): JSX.Element | null {
+  const { length } = offsets.filter(({ offset }) => offset === null);
+  if (length === 0) return null;
+  return (
+    <Notice tone="neutral" title={`No offset in ${plural(length, "partition")}.`}>
+      The lag there is unknown, and is in no total or verdict. A consumer starts there where its{" "}
+      <code>auto.offset.reset</code> says.
+    </Notice>
   );
 }
 
@@ -189,7 +201,7 @@ function offsetColumns({ offsets, members }: Group): Column<GroupOffset>[] {
       class: "number",
       cell: ({ lag }) => (
         <div class="row end">
-          {count(lag)} <Meter share={(lag ?? 0) / lagMax} />
+          {count(lag)} {lag !== null && <Meter share={lag / lagMax} />}
         </div>
       ),
     },

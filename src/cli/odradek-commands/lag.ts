@@ -1,19 +1,18 @@
 /** `odradek lag`: how many records the groups have not consumed yet. */
 import { compareText } from "../../../base/compare-text.ts";
 import { printable } from "../../../base/printable.ts";
+import { counted } from "../../../base/text.ts";
 import { listGroups } from "../../client/admin/groups.ts";
-import { type GroupLag, groupLag, type PartitionLag } from "../../client/admin/lag.ts";
+import { type GroupLag, groupLags, type PartitionLag } from "../../client/admin/lag.ts";
 import type { Client } from "../../client/client.ts";
 import { isOutage } from "../../client/errors.ts";
 import { similar } from "../../common/config/spelling.ts";
 import { isRequestFailure } from "../../services/doctor/finding.ts";
-import type { ToolContext } from "../frame/context.ts";
 import { type Column, formatTable } from "../frame/text.ts";
 import { CommandFailed, connectionOptions, ToolError, tool } from "../frame/tool.ts";
 import { onInterrupt } from "../kafka-scripts/console-io/common.ts";
 import { connectionFlags } from "./common/diagnosis.ts";
 
-const GROUPS_AT_ONCE = 16;
 const VERDICT_WAIT_MS = 3_000;
 const CLEAR_SCREEN = "\x1b[H\x1b[2J";
 
@@ -32,7 +31,7 @@ export const command = tool({
     if (interval < 1) throw new ToolError("--interval should be at least one second.");
     const client = await context.connect(options, { defaults: [["client.id", "odradek-lag"]] });
     const show = async (): Promise<number> => {
-      const groups = await lagsOf(client, groupId, context);
+      const groups = await lagsOf(client, groupId);
       if (watch && !json) context.io.write(context.io.isTerminal.stdout ? CLEAR_SCREEN : "\n");
       if (watch && !json) context.print(new Date(client.ports.clock.nowMs()).toISOString());
       if (json) context.print(JSON.stringify(groups, null, watch ? 0 : 2));
@@ -59,7 +58,7 @@ export const command = tool({
   },
 });
 
-async function lagsOf(client: Client, groupId: string | undefined, context: ToolContext): Promise<GroupLag[]> {
+async function lagsOf(client: Client, groupId: string | undefined): Promise<GroupLag[]> {
   const consuming = (await listGroups(client)).filter(({ protocolType }) => PROTOCOLS.includes(protocolType));
   const wanted = consuming.filter((each) => (groupId ?? each.groupId) === each.groupId);
   if (groupId !== undefined && wanted.length === 0) {
@@ -70,12 +69,7 @@ async function lagsOf(client: Client, groupId: string | undefined, context: Tool
     const hint = meant === undefined ? "" : ` Did you mean ${printable(meant)}?`;
     throw new CommandFailed(`There is no consumer group ${groupId} that this user may describe.${hint}`);
   }
-  const lags: GroupLag[] = [];
-  for (let at = 0; at < wanted.length; at += GROUPS_AT_ONCE) {
-    context.progress(`${at} of ${wanted.length} groups`);
-    lags.push(...(await Promise.all(wanted.slice(at, at + GROUPS_AT_ONCE).map((each) => groupLag(client, each)))));
-  }
-  return lags.sort((a, b) => compareText(a.group, b.group));
+  return (await groupLags(client, wanted)).sort((a, b) => compareText(a.group, b.group));
 }
 
 /** Only the leaders know which job keeps failing, and they report that through the cluster's status. */
@@ -125,8 +119,12 @@ function partitionLines(groups: readonly GroupLag[]): string[] {
     column("END-OFFSET", ({ endOffset }) => endOffset),
     column("LAG", ({ lag }) => lag),
   ];
-  return groups.flatMap(({ group, state, lag, partitions }) => [
-    ...table(columns, partitions),
-    `Group ${group} is ${state}. ${partitions.length === 0 ? "It has no offsets" : `Its lag is ${lag ?? "unknown"}`}.`,
-  ]);
+  return groups.flatMap((each) => [...table(columns, each.partitions), summaryOf(each)]);
+}
+
+function summaryOf({ group, state, lag, problem, partitions }: GroupLag): string {
+  const without = partitions.filter(({ offset }) => offset === null).length;
+  if (problem === null && without === partitions.length) return `Group ${group} is ${state}. It has no offsets.`;
+  const rest = without === 0 ? "" : `, not counting ${counted(without, "partition")} without an offset`;
+  return `Group ${group} is ${state}. Its lag is ${lag === null ? "unknown" : lag + rest}.`;
 }

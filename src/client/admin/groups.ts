@@ -1,6 +1,5 @@
 /** Listing, describing and deleting consumer groups of both protocols, and their committed offsets. */
 
-import { DecodeError } from "../../../protocol/bytes/decode-error.ts";
 import { code, KafkaError } from "../../../protocol/errors.ts";
 import { type Assignment, ConsumerGroupDescribe } from "../../../protocol/generated/consumer-group-describe.ts";
 import { DeleteGroups } from "../../../protocol/generated/delete-groups.ts";
@@ -11,7 +10,7 @@ import { OffsetDelete } from "../../../protocol/generated/offset-delete.ts";
 import { OffsetFetch } from "../../../protocol/generated/offset-fetch.ts";
 import type { Client, ClusterNode, RetryOptions } from "../client.ts";
 import { ClientError, check, failureOf, nullIfUnsupported } from "../errors.ts";
-import { decodeAssignment } from "../requests/consumer-protocol.ts";
+import { readableAssignment } from "../requests/consumer-protocol.ts";
 import {
   BY_NAME,
   type CommittedOffset,
@@ -159,12 +158,9 @@ export function isConsumerProtocol(protocolType: string): boolean {
 }
 
 function assignmentOf(bytes: Uint8Array, memberId: string): TopicPartition[] {
-  try {
-    return decodeAssignment(bytes);
-  } catch (cause) {
-    if (!(cause instanceof DecodeError)) throw cause;
-    throw new ClientError(`The assignment of member ${memberId} is not in the consumer protocol's format.`, { cause });
-  }
+  const assignment = readableAssignment(bytes);
+  if (assignment !== null) return assignment;
+  throw new ClientError(`The assignment of member ${memberId} is not in the consumer protocol's format.`);
 }
 
 export function deleteGroup(client: Client, groupId: string): Promise<void> {

@@ -1,21 +1,29 @@
-/** The lag of a group of any type, in every partition of the topics that it reads. */
+/** The lags of groups of any type. The number of requests grows only with every few hundred groups. */
 import { compareText } from "../../../base/compare-text.ts";
+import { NameMap } from "../../../base/name-map.ts";
 import { KafkaError } from "../../../protocol/errors.ts";
+import { ConsumerGroupDescribe } from "../../../protocol/generated/consumer-group-describe.ts";
+import { DescribeGroups } from "../../../protocol/generated/describe-groups.ts";
+import { DescribeShareGroupOffsets } from "../../../protocol/generated/describe-share-group-offsets.ts";
 import type { ListedGroup } from "../../../protocol/generated/list-groups.ts";
 import type { Client } from "../client.ts";
+import { failureOf } from "../errors.ts";
 import { findLeaders } from "../partition-leaders.ts";
+import { readableAssignment } from "../requests/consumer-protocol.ts";
 import { partitionName } from "../topic-partitions.ts";
-import { committedOffsets, describeGroup } from "./groups.ts";
+import { assignedPartitions } from "./groups.ts";
+import { lagAt, lagSum } from "./lag-rules.ts";
 import { listOffsets, offsetTimes } from "./leaders.ts";
-import { shareGroupOffsets } from "./share-groups.ts";
+import { askCoordinators, committedOffsetsOf, type OnGroupFailure } from "./many-groups.ts";
+import { shareOffsetsIn } from "./share-groups.ts";
 import type { TopicPartition } from "./topics.ts";
 
 export interface PartitionLag extends TopicPartition {
   /** Null if the group has committed none. */
   readonly offset: number | null;
-  /** Both are null while the partition is offline. */
+  /** Null while the partition is offline. */
   readonly endOffset: number | null;
-  /** Without an offset, all of the partition counts. */
+  /** Null without one of those two. */
   readonly lag: number | null;
 }
 
@@ -23,64 +31,112 @@ export interface GroupLag {
   readonly group: string;
   readonly type: string;
   readonly state: string;
-  /** Null if a part of it is unknown, and `problem` then says why. */
+  /** Of the partitions with an offset. Null if there is none, or if `problem` says why a part of it is unknown. */
   readonly lag: number | null;
   readonly problem: string | null;
+  /** All partitions of the topics that it reads. */
   readonly partitions: readonly PartitionLag[];
 }
 
-/** A share group acknowledges records out of order, so its coordinator knows the lag. */
 type Stored = TopicPartition & { readonly offset: number | null; readonly lag?: number | null };
+type Named = Pick<GroupLag, "group" | "type" | "state">;
 
-export async function groupLag(client: Client, { groupId, groupType, groupState }: ListedGroup): Promise<GroupLag> {
-  const group = { group: groupId, type: groupType.toLowerCase() || "classic", state: groupState || "Unknown" };
-  try {
-    const partitions = await partitionLags(client, await storedOffsets(client, groupId, group.type));
-    const unknown = partitions.find(({ lag }) => lag === null);
-    const lag = unknown ? null : partitions.reduce((sum, each) => sum + (each.lag ?? 0), 0);
-    return { ...group, lag, problem: unknown ? `Partition ${partitionName(unknown)} is offline.` : null, partitions };
-  } catch (failure) {
+export async function groupLags(client: Client, listed: readonly ListedGroup[]): Promise<GroupLag[]> {
+  const groups = listed.map(({ groupId, groupType, groupState }): Named => {
+    return { group: groupId, type: groupType.toLowerCase() || "classic", state: groupState || "Unknown" };
+  });
+  const problems = new NameMap<string>();
+  const onFailure: OnGroupFailure = (groupId, failure) => {
     if (!(failure instanceof KafkaError)) throw failure;
-    return { ...group, lag: null, problem: failure.message, partitions: [] };
-  }
+    problems.set(groupId, failure.message);
+  };
+  const idsOf = (isShare: boolean): string[] =>
+    groups.filter(({ type }) => (type === "share") === isShare).map(({ group }) => group);
+  const [committed, shared, assigned] = await Promise.all([
+    committedOffsetsOf(client, idsOf(false), onFailure),
+    shareOffsetsOf(client, idsOf(true), onFailure),
+    assignmentsOf(client, groups),
+  ]);
+  const storedOf = (id: string): readonly Stored[] => committed.get(id) ?? shared.get(id) ?? [];
+  const topicsOf = (id: string): string[] => [
+    ...new Set([...storedOf(id), ...(assigned.get(id) ?? [])].map(({ topic }) => topic)),
+  ];
+  const ends = await endOffsetsOf(client, [...new Set(groups.flatMap(({ group }) => topicsOf(group)))]);
+  return groups.map((named) => {
+    const problem = problems.get(named.group);
+    if (problem !== undefined) return { ...named, lag: null, problem, partitions: [] };
+    const byName = new Map(storedOf(named.group).map((each) => [partitionName(each), each]));
+    const all = topicsOf(named.group)
+      .sort(compareText)
+      .flatMap((topic) => ends.get(topic) ?? []);
+    const partitions = all.map(({ topic, partition, endOffset }) => {
+      const { offset = null, lag = null } = byName.get(partitionName({ topic, partition })) ?? {};
+      return { topic, partition, offset, endOffset, lag: offset === null ? null : lagAt({ offset, lag }, endOffset) };
+    });
+    const counted = partitions.filter(({ offset }) => offset !== null);
+    const offline = counted.find(({ lag }) => lag === null);
+    return {
+      ...named,
+      lag: lagSum(counted),
+      problem: offline ? `Partition ${partitionName(offline)} is offline.` : null,
+      partitions,
+    };
+  });
 }
 
-/** With the assigned partitions that have no offset yet. */
-async function storedOffsets(client: Client, groupId: string, type: string): Promise<Stored[]> {
-  if (type === "share") {
-    return (await shareGroupOffsets(client, groupId)).map((each) => ({ ...each, offset: each.startOffset }));
-  }
-  const members = type === "streams" ? [] : (await describeGroup(client, groupId)).members;
-  const assigned = members.flatMap(({ assignment }) => assignment.map((each) => ({ ...each, offset: null })));
-  return [...assigned, ...(await committedOffsets(client, groupId))];
+function shareOffsetsOf(client: Client, ids: string[], onFailure: OnGroupFailure): Promise<Map<string, Stored[]>> {
+  return askCoordinators<Stored[]>(client, ids, onFailure, async (coordinator, own) => {
+    const request = { groups: own.map((groupId) => ({ groupId, topics: null })) };
+    const { groups } = await client.send(coordinator, DescribeShareGroupOffsets, request);
+    return groups.map((group) => {
+      const failed = [group, ...group.topics.flatMap(({ partitions }) => partitions)].find(
+        ({ errorCode }) => errorCode,
+      );
+      const failure = failed && failureOf(failed);
+      return [group.groupId, failure ?? shareOffsetsIn(group).map((each) => ({ ...each, offset: each.startOffset }))];
+    });
+  });
 }
 
-async function partitionLags(client: Client, stored: readonly Stored[]): Promise<PartitionLag[]> {
-  const names = [...new Set(stored.map(({ topic }) => topic))].sort(compareText);
-  if (names.length === 0) return [];
+/** They only add the topics without an offset, so a group that cannot be described still has its lag. */
+async function assignmentsOf(client: Client, groups: readonly Named[]): Promise<Map<string, TopicPartition[]>> {
+  const withMembers = (wanted: string): string[] =>
+    groups.filter(({ type, state }) => type === wanted && state !== "Empty").map(({ group }) => group);
+  const ignore = (): void => {};
+  const [classic, consumer] = await Promise.all([
+    askCoordinators<TopicPartition[]>(client, withMembers("classic"), ignore, async (coordinator, ids) => {
+      const request = { groups: ids, includeAuthorizedOperations: false };
+      return (await client.send(coordinator, DescribeGroups, request)).groups.map(({ groupId, members }) => [
+        groupId,
+        members.flatMap(({ memberAssignment }) => readableAssignment(memberAssignment) ?? []),
+      ]);
+    }),
+    askCoordinators<TopicPartition[]>(client, withMembers("consumer"), ignore, async (coordinator, groupIds) => {
+      const request = { groupIds, includeAuthorizedOperations: false };
+      return (await client.send(coordinator, ConsumerGroupDescribe, request)).groups.map(({ groupId, members }) => [
+        groupId,
+        members.flatMap(({ assignment }) => assignedPartitions(assignment)),
+      ]);
+    }),
+  ]);
+  return new Map([...classic, ...consumer]);
+}
+
+type PartitionEnd = Pick<PartitionLag, "topic" | "partition" | "endOffset">;
+
+/** By topic. One that does not exist is left out. */
+async function endOffsetsOf(client: Client, names: readonly string[]): Promise<Map<string, PartitionEnd[]>> {
+  if (names.length === 0) return new Map();
   const { topics } = await client.retry(() => client.metadata(names));
-  const counts = new Map(topics.map(({ name, partitions }) => [name, partitions.length]));
-  const all = names.flatMap((topic) =>
-    Array.from({ length: counts.get(topic) ?? 0 }, (_, partition) => ({ topic, partition })),
+  const all = topics.flatMap(({ name, partitions }) =>
+    partitions.map((_, partition) => ({ topic: name as string, partition })),
   );
   const leaderOf = await client.retry(() => findLeaders(client, all));
   const online = all.filter((each) => typeof leaderOf(each) === "number");
-  const byName = new Map(stored.map((each) => [partitionName(each), each]));
-  const unstarted = online.filter((each) => (byName.get(partitionName(each))?.offset ?? null) === null);
-  const [starts, ends] = await Promise.all([
-    listOffsets(client, unstarted, offsetTimes.earliest),
-    listOffsets(client, online, offsetTimes.latest),
-  ]);
-  const known = (result: number | Error | undefined): number | null => (typeof result === "number" ? result : null);
-  return all.map((each) => {
-    const name = partitionName(each);
-    const { offset = null, lag = null } = byName.get(name) ?? {};
-    const [from, endOffset] = [offset ?? known(starts.get(name)), known(ends.get(name))];
-    return {
-      ...each,
-      offset,
-      endOffset,
-      lag: from === null || endOffset === null ? null : (lag ?? Math.max(0, endOffset - from)),
-    };
+  const found = await listOffsets(client, online, offsetTimes.latest);
+  const ends = all.map((each) => {
+    const end = found.get(partitionName(each));
+    return { ...each, endOffset: typeof end === "number" ? end : null };
   });
+  return Map.groupBy(ends, ({ topic }) => topic);
 }

@@ -4,7 +4,7 @@ import { code, KafkaError } from "../../../protocol/errors.ts";
 import { FindCoordinator } from "../../../protocol/generated/find-coordinator.ts";
 import { OffsetFetch, type OffsetFetchResponse } from "../../../protocol/generated/offset-fetch.ts";
 import type { Client, ClusterNode } from "../client.ts";
-import { failureOf, nullIfUnsupported } from "../errors.ts";
+import { failureOf, isRetriable, nullIfUnsupported } from "../errors.ts";
 import { BY_NAME, type CommittedOffset, fetchedOffsets, offsetFetchRequest } from "../requests/group-offsets.ts";
 
 const GROUPS_PER_REQUEST = 250;
@@ -70,41 +70,55 @@ async function coordinatorsOf(client: Client, groupIds: readonly string[]): Prom
   return found;
 }
 
+export type OnGroupFailure = (groupId: string, failure: unknown) => void;
+
 /**
- * By group, with retries. A group that does not exist has no offsets.
+ * By group, with retries. `ask` makes one attempt for some groups of one coordinator.
  * @throws the first lasting failure, unless `onFailure` takes the groups that are left
  */
-export async function committedOffsetsOf(
+export async function askCoordinators<Result>(
   client: Client,
   groupIds: readonly string[],
-  onFailure?: (groupId: string, failure: unknown) => void,
-): Promise<Map<string, CommittedOffset[]>> {
-  const found = new Map<string, CommittedOffset[]>();
+  onFailure: OnGroupFailure | undefined,
+  ask: (coordinator: ClusterNode, groupIds: string[]) => Promise<Iterable<readonly [string, Result | KafkaError]>>,
+): Promise<Map<string, Result>> {
+  const found = new Map<string, Result>();
+  const failures = new Map<string, unknown>();
   const left = (): string[] => groupIds.filter((groupId) => !found.has(groupId));
-  const attempt = async (): Promise<void> => {
-    const failures: unknown[] = [];
-    const ask = async (own: readonly [string, ClusterNode | Error][]): Promise<void> => {
-      const coordinator = own[0]?.[1] as ClusterNode | Error;
-      if (coordinator instanceof Error) throw coordinator;
-      for (const [groupId, result] of await offsetsAtCoordinator(
-        client,
-        coordinator,
-        own.map(([id]) => id),
-        false,
-      )) {
-        if (result instanceof KafkaError) failures.push(result);
+  const askSome = async (coordinator: ClusterNode, ids: string[]): Promise<void> => {
+    try {
+      for (const [groupId, result] of await ask(coordinator, ids)) {
+        if (result instanceof KafkaError) failures.set(groupId, result);
         else found.set(groupId, result);
       }
-    };
-    const byNode = Map.groupBy([...(await coordinatorsOf(client, left()))], ([, node]) =>
-      node instanceof Error ? -1 : node.nodeId,
-    );
-    await Promise.all([...byNode.values()].map((own) => ask(own).catch((failure) => failures.push(failure))));
-    if (failures.length > 0) throw failures[0];
+    } catch (failure) {
+      for (const groupId of ids) failures.set(groupId, failure);
+    }
+  };
+  const attempt = async (): Promise<void> => {
+    failures.clear();
+    const byNode = new Map<number, [ClusterNode, string[]]>();
+    for (const [groupId, node] of await coordinatorsOf(client, left())) {
+      if (node instanceof Error) failures.set(groupId, node);
+      else byNode.getOrInsert(node.nodeId, [node, []])[1].push(groupId);
+    }
+    await Promise.all(Array.from(byNode.values(), ([node, ids]) => inChunks(ids, (some) => askSome(node, some))));
+    const all = [...failures.values()];
+    // One group that is denied must not end the retries for the others.
+    if (all.length > 0) throw (onFailure && all.find((each) => isRetriable(each))) ?? all[0];
   };
   await client.retry(attempt).catch((failure) => {
     if (onFailure === undefined) throw failure;
-    for (const groupId of left()) onFailure(groupId, failure);
+    for (const groupId of left()) onFailure(groupId, failures.get(groupId) ?? failure);
   });
   return found;
+}
+
+/** As `askCoordinators`. A group that does not exist has no offsets. */
+export function committedOffsetsOf(
+  client: Client,
+  groupIds: readonly string[],
+  onFailure?: OnGroupFailure,
+): Promise<Map<string, CommittedOffset[]>> {
+  return askCoordinators(client, groupIds, onFailure, (node, ids) => offsetsAtCoordinator(client, node, ids, false));
 }

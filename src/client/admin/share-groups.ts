@@ -2,7 +2,10 @@
 import type { KafkaError } from "../../../protocol/errors.ts";
 import { AlterShareGroupOffsets } from "../../../protocol/generated/alter-share-group-offsets.ts";
 import { DeleteShareGroupOffsets } from "../../../protocol/generated/delete-share-group-offsets.ts";
-import { DescribeShareGroupOffsets } from "../../../protocol/generated/describe-share-group-offsets.ts";
+import {
+  DescribeShareGroupOffsets,
+  type DescribeShareGroupOffsetsResponse,
+} from "../../../protocol/generated/describe-share-group-offsets.ts";
 import { type DescribedGroup, ShareGroupDescribe } from "../../../protocol/generated/share-group-describe.ts";
 import type { Client, ClusterNode } from "../client.ts";
 import { ClientError, check, failureOf } from "../errors.ts";
@@ -35,17 +38,20 @@ export function shareGroupOffsets(client: Client, groupId: string): Promise<Shar
     const request = { groups: [{ groupId, topics: null }] };
     const { groups } = await client.send(coordinator, DescribeShareGroupOffsets, request);
     groups.forEach(check);
-    return groups
-      .flatMap(({ topics }) => topics)
-      .flatMap(({ topicName: topic, partitions }) =>
-        partitions.map((each) => {
-          check(each);
-          const known = (value: number): number | null => (each.startOffset < 0 || value < 0 ? null : value);
-          const figures = { startOffset: known(each.startOffset), leaderEpoch: known(each.leaderEpoch) };
-          return { topic, partition: each.partitionIndex, ...figures, lag: known(each.lag) };
-        }),
-      );
+    return groups.flatMap(shareOffsetsIn);
   });
+}
+
+/** @throws KafkaError of a partition */
+export function shareOffsetsIn({ topics }: DescribeShareGroupOffsetsResponse["groups"][number]): ShareOffset[] {
+  return topics.flatMap(({ topicName: topic, partitions }) =>
+    partitions.map((each) => {
+      check(each);
+      const known = (value: number): number | null => (each.startOffset < 0 || value < 0 ? null : value);
+      const figures = { startOffset: known(each.startOffset), leaderEpoch: known(each.leaderEpoch) };
+      return { topic, partition: each.partitionIndex, ...figures, lag: known(each.lag) };
+    }),
+  );
 }
 
 /** The group must be empty. */

@@ -38,6 +38,22 @@ export function decodeAssignment(bytes: Uint8Array): TopicPartition[] {
   return bytes.length === 0 ? [] : flat(decode(ConsumerProtocolAssignment, bytes).assignedPartitions);
 }
 
+/**
+ * For showing another client's assignment, which can be any bytes: null if it cannot be read. Some clients leave out
+ * the last field, the user data (KAFKA-18963), so a null one is appended. Bytes after the last field are ignored.
+ */
+export function readableAssignment(bytes: Uint8Array): TopicPartition[] | null {
+  if (bytes.length === 0) return [];
+  const completed = new Uint8Array(bytes.length + 4).fill(0xff);
+  completed.set(bytes);
+  try {
+    return decodeAssignment(completed);
+  } catch (cause) {
+    if (cause instanceof DecodeError) return null;
+    throw cause;
+  }
+}
+
 export function subscriptionUserData(bytes: Uint8Array): Uint8Array | null {
   return decode(ConsumerProtocolSubscription, bytes).userData;
 }

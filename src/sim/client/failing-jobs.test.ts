@@ -5,7 +5,7 @@ import { UpdateFeatures } from "../../../protocol/generated/update-features.ts";
 import "../../broker/internode/own-produce.ts";
 import { createAcls } from "../../client/admin/acls.ts";
 import { alterConfigs } from "../../client/admin/configs.ts";
-import { groupLag } from "../../client/admin/lag.ts";
+import { groupLags } from "../../client/admin/lag.ts";
 import { readVerdict } from "../../services/doctor/read-verdict.ts";
 import { numbered, Scenario } from "./scenario.ts";
 
@@ -90,7 +90,7 @@ scenario("status names a job that keeps failing, and its remedy lets the queue g
   await configure(s, { "share.delivery.count.limit": "5" });
   await s.until(() => done.length === 2_999);
   await s.until(async () => (await findings()).length === 0);
-  expect((await groupLag(client, { groupId: "jobs", groupType: "share" })).lag).toBe(0);
+  expect((await groupLags(client, [{ groupId: "jobs", groupType: "share" }]))[0].lag).toBe(0);
 });
 
 for (const [workerCount, concurrency] of [

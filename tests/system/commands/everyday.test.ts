@@ -1,12 +1,18 @@
 /** The short commands, against the node of `odradek start`, as a new user types them. */
-import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { afterAll, beforeAll, describe, expect, spyOn, test } from "bun:test";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Kafka, logLevel, Partitioners } from "kafkajs";
+import { JoinGroup } from "../../../protocol/generated/join-group.ts";
+import { SyncGroup } from "../../../protocol/generated/sync-group.ts";
 import { runCommand, startCommand } from "../../../src/cli/testing/run.ts";
+import { alterOffsets, listGroups } from "../../../src/client/admin/groups.ts";
+import { groupLags } from "../../../src/client/admin/lag.ts";
+import { encodeAssignment, encodeSubscription } from "../../../src/client/requests/consumer-protocol.ts";
 import { NodeProcess, odradekIn } from "../../harness/node-process.ts";
 import { temporary } from "../../harness/place.ts";
 import { consecutivePorts } from "../../harness/ports.ts";
+import { connect } from "../../harness/topics.ts";
 import { until } from "../../harness/wait.ts";
 import { argv, linesOf, numbered } from "./support.ts";
 
@@ -233,28 +239,60 @@ describe("produce and consume", () => {
 });
 
 describe("lag", () => {
-  test("counts a partition without an offset, follows a reset, and can watch", async () => {
+  test("lists a partition without an offset outside the total, follows a reset, and can watch", async () => {
     await ok("topics --create jobs --partitions 2");
     await ok("produce jobs -p 0", numbered(10));
     await ok("produce jobs -p 1", numbered(100));
     await ok("consumer-groups --reset-offsets --group billing --topic jobs:0 --to-offset 7 --execute");
     expect(JSON.parse(await ok("lag billing --json"))).toMatchObject([
       {
-        lag: 103,
+        lag: 3,
         partitions: [
           { offset: 7, lag: 3 },
-          { offset: null, lag: 100 },
+          { offset: null, endOffset: 100, lag: null },
         ],
       },
     ]);
-    expect(await ok("lag billing")).toMatch(/jobs +1 +none +100 +100\n.*Its lag is 103/);
+    expect(await ok("lag billing")).toMatch(/jobs +1 +none +100 +-\n.*Its lag is 3, not counting 1 partition without/);
     const watch = start("lag --watch --interval 1s");
-    await until(() => /billing +Empty +103 +jobs/.test(watch.stdoutBytes().toString()));
+    await until(() => /billing +Empty +3 +jobs/.test(watch.stdoutBytes().toString()));
     await ok("consumer-groups --reset-offsets billing --topic jobs --by-duration 1h --execute");
     await until(() => /billing +Empty +110 /.test(watch.stdoutBytes().toString()));
     watch.interrupt();
     expect((await watch.finished).exitCode).toBe(130);
     expect(await refusal("lag biling")).toContain("Did you mean billing?");
+  });
+
+  test("reads an assignment that lacks its last field, and asks for many groups at once", async () => {
+    await ok("topics --create assigned");
+    const client = await connect(address);
+    try {
+      const coordinator = await client.retry(() => client.coordinator("group", "cut"));
+      const protocols = [{ name: "range", metadata: encodeSubscription(["assigned"], [], -1, null) }];
+      const member = { groupId: "cut", groupInstanceId: "one", protocolType: "consumer" };
+      const timeouts = { sessionTimeoutMs: 60_000, rebalanceTimeoutMs: 60_000 };
+      const join = { ...member, ...timeouts, memberId: "", protocols, reason: null };
+      const { memberId, generationId } = await client.send(coordinator, JoinGroup, join);
+      const assignment = encodeAssignment([{ topic: "assigned", partition: 0 }]).subarray(0, -4);
+      const assignments = [{ memberId, assignment }];
+      await client.send(coordinator, SyncGroup, {
+        ...member,
+        memberId,
+        generationId,
+        protocolName: "range",
+        assignments,
+      });
+      expect(await ok("lag")).toMatch(/billing +Empty +110 +jobs\n.*cut +Stable +- +assigned/s);
+
+      const ids = Array.from({ length: 300 }, (_, n) => `many-${n}`);
+      await Promise.all(ids.map((id) => alterOffsets(client, id, [{ topic: "jobs", partition: 0, offset: 4 }])));
+      const listed = (await listGroups(client)).filter(({ groupId }) => ids.includes(groupId));
+      const send = spyOn(client, "send");
+      expect((await groupLags(client, listed)).map(({ lag }) => lag)).toEqual(ids.map(() => 6));
+      expect(send.mock.calls.length).toBeWithin(1, 12);
+    } finally {
+      client.close();
+    }
   });
 });
 
@@ -319,6 +357,6 @@ describe("replay", () => {
     expect(await refusal("replay timed --to brief --keep-timestamps")).toContain("would delete");
     expect(await records("brief")).toEqual([]);
     await ok("topics --create table --config cleanup.policy=compact");
-    expect(await refusal("replay payments --to table")).toMatch(/Record 1 was rejected.* 0 of 1 records are stored\./);
+    expect(await refusal("replay payments --to table")).toMatch(/Record 1 has no key.* 0 of 1 records are stored\./);
   });
 });

@@ -140,7 +140,7 @@ export function jobs(site: () => Site, worker): void {
     });
   });
 
-  test("a partition in which a group has no offset is shown, counted and reset", async () => {
+  test("a partition in which a group has no offset is shown, in no total, and reset", async () => {
     const { admin } = site();
     await site().createTopic("grown", 1, [{ value: "read" }]);
     await admin.setOffsets({ groupId: "growing", topic: "grown", partitions: [{ partition: 0, offset: "1" }] });
@@ -150,8 +150,10 @@ export function jobs(site: () => Site, worker): void {
       numbered(100).map((value) => ({ value, partition: 1, timestamp: `${Date.now() - DAY_MS}` })),
     );
     await open("/groups", async (page) => {
-      await rows(page, /^growing.*100/).click();
-      await rows(region(page, "Offsets"), /^grown-1.*none100100/).waitFor();
+      await rows(page, /^growing/).click();
+      await rows(region(page, "Offsets"), /^grown-1.*none100–/).waitFor();
+      await sees(page, "No offset in 1 partition.");
+      await sees(page.locator(".stats"), /^Lag in records0$/);
       await counts(page.getByText("It has read every record"), 0);
       await button(page, "Reset offsets").click();
       await field(page, "Move to").selectOption("latest");

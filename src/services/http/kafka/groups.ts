@@ -1,6 +1,5 @@
 /** Lists and describes groups of all four types in one shape. */
 
-import { DecodeError } from "../../../../protocol/bytes/decode-error.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import { ConsumerGroupDescribe } from "../../../../protocol/generated/consumer-group-describe.ts";
 import { type DescribedGroup as ClassicGroup, DescribeGroups } from "../../../../protocol/generated/describe-groups.ts";
@@ -14,7 +13,7 @@ import {
 } from "../../../../protocol/generated/streams-group-describe.ts";
 import { NO_LEADER } from "../../../broker/metadata/image.ts";
 import { CONSUMER_OFFSETS } from "../../../broker/metadata/topic-names.ts";
-import { decodeAssignment } from "../../../client/requests/consumer-protocol.ts";
+import { readableAssignment } from "../../../client/requests/consumer-protocol.ts";
 import { BY_NAME, fetchedOffsets, offsetFetchRequest } from "../../../client/requests/group-offsets.ts";
 import { checked } from "../../../common/http/errors.ts";
 import type { GroupMember, GroupType, TopicPartition } from "../api-types.ts";
@@ -133,22 +132,12 @@ function memberOf(
 }
 
 function classicMembership({ protocolType, protocolData, members, groupState }: ClassicGroup): Membership {
-  const assigned = (bytes: Uint8Array) => (protocolType === "consumer" ? assignmentIn(bytes) : []);
+  const assigned = (bytes: Uint8Array) => (protocolType === "consumer" ? (readableAssignment(bytes) ?? []) : []);
   return {
     assignor: protocolData || null,
     isReassigning: protocolType === "consumer" && REBALANCE_STATES.has(groupState),
     members: members.map((each) => memberOf(each, each.groupInstanceId, assigned(each.memberAssignment))),
   };
-}
-
-/** The group leader writes these bytes, so they can be anything. */
-function assignmentIn(bytes: Uint8Array): TopicPartition[] {
-  try {
-    return decodeAssignment(bytes);
-  } catch (cause) {
-    if (cause instanceof DecodeError) return [];
-    throw cause;
-  }
 }
 
 /** An active task reads its partition of each source topic of its subtopology. */

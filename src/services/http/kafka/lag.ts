@@ -1,6 +1,7 @@
 /** Measures lag in records, and in seconds as the age of the oldest record that a group has not consumed. */
-import { inSlices, mapSteps, Slices } from "../../../../base/slices.ts";
+import { Slices } from "../../../../base/slices.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
+import { lagAt, lagSum } from "../../../client/admin/lag-rules.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
 import { orElse } from "../../../common/http/errors.ts";
 import type { Lag, TopicPartition, TotalLag } from "../api-types.ts";
@@ -11,12 +12,7 @@ import { Session } from "./session.ts";
 
 export interface PartitionLag extends Omit<StoredOffset, "lag">, Lag {
   readonly endOffset: number | null;
-  /** The group has no offset in it, so `offset` is the start of the log. */
-  readonly isUnstarted?: boolean;
 }
-
-/** Without an offset, it only says that the group reads the topic. */
-type GroupPosition = TopicPartition & Partial<StoredOffset>;
 
 export const LAG_WORK = "lag measurement";
 /** A lookup reads one batch. Each measurement makes at most this many, for the largest lags of each group. */
@@ -28,27 +24,23 @@ const CACHED_MAX = 10_000;
 export type TimestampCache = Map<string, number>;
 
 /** Adds the other partitions of the same topics. Of two positions in a partition, the later one in the list counts. */
-export function withAllPartitions({ image }: Session, positions: readonly GroupPosition[]): GroupPosition[] {
+export function withAllPartitions<Given extends TopicPartition>(
+  { image }: Session,
+  positions: readonly Given[],
+): (TopicPartition & Partial<Given>)[] {
   const topics = [...new Set(positions.map(({ topic }) => topic))];
   const all = topics.flatMap((topic) => expand(topic, [...(image.topicsByName.get(topic)?.partitions.keys() ?? [])]));
-  return [...new Map([...all, ...positions].map((each) => [partitionName(each), each])).values()];
+  return [...new Map([...all, ...positions].map((each) => [partitionName(each), each])).values()] as (TopicPartition &
+    Partial<Given>)[];
 }
 
-/**
- * One list of lags for each list of offsets, with every partition of their topics, as in `odradek lag`. Without a
- * cache, the lag in seconds is not measured.
- */
+/** One list of lags for each list of offsets. Without a cache, the lag in seconds is not measured. */
 export async function measureLag(
   session: Session,
-  positions: readonly (readonly GroupPosition[])[],
+  groups: readonly (readonly StoredOffset[])[],
   cache: TimestampCache | null,
 ): Promise<PartitionLag[][]> {
   const { clock } = session.services;
-  const groups = await inSlices(
-    clock,
-    LAG_WORK,
-    mapSteps(positions, (own) => withAllPartitions(session, own)),
-  );
   const [starts, ends] = await offsetBounds(session, groups.flat());
   const slices = new Slices(clock, LAG_WORK);
   const measured: PartitionLag[][] = [];
@@ -57,10 +49,8 @@ export async function measureLag(
   for (const offsets of groups) {
     const lags = offsets.map((stored) => {
       const endOffset = ends.get(stored);
-      const offset = stored.offset ?? starts.get(stored);
-      const lag = endOffset === null || offset === null ? null : (stored.lag ?? Math.max(0, endOffset - offset));
-      const position = { ...stored, offset: offset ?? 0, ...(stored.offset === undefined && { isUnstarted: true }) };
-      return { ...position, endOffset, lag, lagSeconds: lag === 0 ? 0 : null };
+      const lag = lagAt(stored, endOffset);
+      return { ...stored, endOffset, lag, lagSeconds: lag === 0 ? 0 : null };
     });
     measured.push(lags);
     const lagging = lags.filter(({ lag }) => lag).sort((a, b) => Number(b.lag) - Number(a.lag));
@@ -104,13 +94,13 @@ async function timestampAt(session: Session, position: Position, endOffset: numb
 
 /** The sum of the records and the largest known age. An unknown part never makes a group look caught up. */
 export function totalLag(lags: readonly Lag[]): TotalLag {
-  const isKnown = (field: keyof Lag): boolean => lags.length > 0 && lags.every((each) => each[field] !== null);
+  const hasAllAges = lags.length > 0 && lags.every(({ lagSeconds }) => lagSeconds !== null);
   const seconds = lags.reduce((max, { lagSeconds }) => Math.max(max, lagSeconds ?? 0), 0);
   const lag = lags.reduce((sum, each) => sum + (each.lag ?? 0), 0);
   const unknownPartitions = lags.filter((each) => each.lag === null).length;
   return {
-    lag: isKnown("lag") ? lag : null,
+    lag: lagSum(lags),
     ...(unknownPartitions > 0 && unknownPartitions < lags.length && { knownLag: { lag, unknownPartitions } }),
-    lagSeconds: isKnown("lagSeconds") || seconds > 0 ? seconds : null,
+    lagSeconds: hasAllAges || seconds > 0 ? seconds : null,
   };
 }

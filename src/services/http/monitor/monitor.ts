@@ -140,9 +140,8 @@ export function lagFamilies(byGroup: ReadonlyMap<string, readonly PartitionLag[]
     help,
     samples: lazily(function* () {
       for (const [group, lags] of byGroup) {
-        // Consumers may share a topic's partitions among groups, and an alert must not fire for the others' part.
-        for (const { topic, partition, isUnstarted, [field]: value } of lags) {
-          if (value !== null && !isUnstarted) yield sample(value, { group, topic, partition: String(partition) });
+        for (const { topic, partition, [field]: value } of lags) {
+          if (value !== null) yield sample(value, { group, topic, partition: String(partition) });
         }
       }
     }),

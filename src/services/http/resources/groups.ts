@@ -15,7 +15,7 @@ import {
   membershipOf,
   storedOffsets,
 } from "../kafka/groups.ts";
-import { measureLag, type PartitionLag, totalLag } from "../kafka/lag.ts";
+import { measureLag, type PartitionLag, totalLag, withAllPartitions } from "../kafka/lag.ts";
 import { LATEST, listOffsets } from "../kafka/partitions.ts";
 import { Session } from "../kafka/session.ts";
 import { LAG_INTERVAL_MS } from "../monitor/monitor.ts";
@@ -51,7 +51,7 @@ export const groups: Resource = async (app, { monitor, history }) => {
       );
       const lags = await measureLag(
         session,
-        details.map(([membership, offsets]) => [...assignedTo(session, membership?.members ?? []), ...offsets]),
+        details.map(([, offsets]) => offsets),
         monitor.timestamps,
       );
       const verdictOf = await verdictsOf(session, history, page.items);
@@ -61,7 +61,7 @@ export const groups: Resource = async (app, { monitor, history }) => {
         return {
           ...group,
           members: members?.length ?? null,
-          topics: topicsOf(own),
+          topics: topicsOf([...own, ...assigned(session, members ?? [])]),
           ...totalLag(own),
           verdict: verdictOf(group.id, own),
         };
@@ -77,8 +77,7 @@ export const groups: Resource = async (app, { monitor, history }) => {
     async ({ session, work, name }) => {
       const group = await findGroup(session, name);
       const [membership, stored] = await Promise.all([membershipOf(session, group), storedOffsets(session, group)]);
-      const positions = [...assignedTo(session, membership.members), ...stored];
-      const [lags = []] = await measureLag(session, [positions], monitor.timestamps);
+      const [lags = []] = await measureLag(session, [stored], monitor.timestamps);
       const offsets = await offsetsOf(session, work.slices, lags, membership.members);
       const verdict = (await verdictsOf(session, history, [group]))(name, lags);
       const { assignor, members } = membership;
@@ -147,9 +146,6 @@ function assigned(session: Session, members: readonly GroupMember[]): (TopicPart
     .filter(({ topic }) => session.may("DESCRIBE", "TOPIC", topic));
 }
 
-const assignedTo = (session: Session, members: readonly GroupMember[]): TopicPartition[] =>
-  assigned(session, members).map(({ topic, partition }) => ({ topic, partition }));
-
 async function offsetsOf(
   session: Session,
   slices: TimeSlices,
@@ -157,22 +153,28 @@ async function offsetsOf(
   members: readonly GroupMember[],
 ): Promise<GroupOffset[]> {
   const owners = new Map(assigned(session, members).map((each) => [partitionName(each), each]));
-  const all = lags.toSorted((a, b) => compareText(a.topic, b.topic) || a.partition - b.partition);
-  const stable = await listOffsets(
-    session,
-    all.filter(({ lag }) => lag !== 0),
-    LATEST,
-    true,
+  const measured = new Set(lags.map(partitionName));
+  const unstarted = withAllPartitions(session, [...owners.values(), ...lags]).filter(
+    (each) => !measured.has(partitionName(each)),
   );
+  const lagging = lags.filter(({ lag }) => lag !== 0);
+  const [ends, stable] = await Promise.all([
+    listOffsets(session, unstarted, LATEST),
+    listOffsets(session, lagging, LATEST, true),
+  ]);
+  const ownerOf = (each: TopicPartition): string | null => owners.get(partitionName(each))?.memberId ?? null;
   // The result shows no record, so the node may read on behalf of a caller that has only DESCRIBE.
   const own = Session.own(session.services, session.peers);
-  return slices.map(all, async (each) => {
+  const withOffset = await slices.map(lags, async (each): Promise<GroupOffset> => {
     const lastStable = stable.get(each) ?? Infinity;
     const isBlocked =
       lastStable < (each.endOffset ?? 0) && (await hasOnlySkippedRecords(own, slices, each, lastStable));
     const blockedBy = isBlocked ? await blockingTransaction(session, each, lastStable) : null;
-    const { isUnstarted, ...shown } = each;
-    const memberId = owners.get(partitionName(each))?.memberId ?? null;
-    return { ...shown, offset: isUnstarted ? null : each.offset, memberId, blockedBy };
+    return { ...each, memberId: ownerOf(each), blockedBy };
   });
+  const unknown = { offset: null, lag: null, lagSeconds: null, blockedBy: null };
+  const withoutOffset = unstarted.map((each): GroupOffset => {
+    return { ...each, ...unknown, endOffset: ends.get(each), memberId: ownerOf(each) };
+  });
+  return [...withOffset, ...withoutOffset].sort((a, b) => compareText(a.topic, b.topic) || a.partition - b.partition);
 }

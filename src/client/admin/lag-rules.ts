@@ -1,0 +1,21 @@
+/**
+ * What a lag is, for `odradek lag`, the HTTP API and the console. As in kafka-consumer-groups, a partition in which the
+ * group has no offset has no lag and is in no total: its consumer may have started at the end, and read all since.
+ */
+
+export interface GroupPosition {
+  readonly offset: number;
+  /** A share group acknowledges records out of order, so its coordinator knows the lag. */
+  readonly lag?: number | null;
+}
+
+/** Null while the partition's end is unknown. */
+export function lagAt({ offset, lag }: GroupPosition, endOffset: number | null): number | null {
+  return endOffset === null ? null : (lag ?? Math.max(0, endOffset - offset));
+}
+
+/** Of the partitions that have an offset. Null if there is none, or if the lag of one is unknown. */
+export function lagSum(partitions: readonly { readonly lag: number | null }[]): number | null {
+  if (partitions.length === 0) return null;
+  return partitions.reduce<number | null>((sum, { lag }) => (sum === null || lag === null ? null : sum + lag), 0);
+}
