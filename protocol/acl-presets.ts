@@ -82,10 +82,19 @@ export interface Grant {
 }
 
 /**
- * With a prefix it covers only the names that begin with it, and not the cluster, whose ALTER can grant the rest.
- * Create the ACLs in this order and delete them in reverse, so that no state in between allows more.
+ * The ACLs of a preset, for every command and route that grants or removes one. With a prefix it covers only the names
+ * that begin with it, and not the cluster, whose ALTER can grant the rest. Create the ACLs in this order and delete
+ * them in reverse, so that no state in between allows more.
  */
 export function grantsOf(preset: Preset, prefix = ""): Grant[] {
+  const all = [...definingGrants(preset, prefix), ...supportingGrants(preset, prefix)];
+  const distinct = [...new Map(all.map((each) => [Object.values(each).join(" "), each])).values()];
+  const isException = ({ resourceName }: Grant): number => Number(resourceName === EXCEPT_INTERNAL);
+  return distinct.sort((a, b) => isException(b) - isException(a));
+}
+
+/** The part of a preset by which it is recognized among a user's ACLs. */
+export function definingGrants(preset: Preset, prefix = ""): Grant[] {
   const byType = Object.entries(presets[preset]) as [ResourceType, readonly Operation[]][];
   const isNarrowed = prefix === "" && APPLICATIONS.includes(preset);
   const exceptions = (isNarrowed ? presets[preset].TOPIC : []).map((operation): Grant => {
@@ -139,20 +148,29 @@ function connectStateGrants(prefix: string): Grant[] {
   ];
 }
 
+/** The default of `errors.deadletterqueue.topic.name.prefix`. */
+const DEAD_LETTERS = "dlq.";
+
 /**
- * What `odradek users` grants. An application may also read its topics' settings, and use the subjects that its schemas
- * refer to: for the prefix `shop.`, names such as `shop.Money` and Protobuf files such as `shop/money.proto`.
+ * An application may also read its topics' settings, and use the subjects that its schemas refer to: for the prefix
+ * `shop.`, names such as `shop.Money` and Protobuf files such as `shop/money.proto`. A queue's worker reads its group's
+ * settings to learn of a dead-letter topic, such as `dlq.shop.jobs`, and may read that topic.
  */
-export function applicationGrants(preset: Preset, prefix = ""): Grant[] {
-  const grants = grantsOf(preset, prefix);
-  if (!APPLICATIONS.includes(preset)) return grants;
-  if (prefix === "")
-    return [...grants, ...grantsOn("TOPIC", "LITERAL", [EXCEPT_INTERNAL, WILDCARD], ["DESCRIBE_CONFIGS"])];
-  const subjects = [...new Set([prefix, prefix.replaceAll(".", "/")])].map((start) => `_schemas:${start}`);
+function supportingGrants(preset: Preset, prefix: string): Grant[] {
+  if (!APPLICATIONS.includes(preset)) return [];
+  const hasQueues = preset === "consumer" || preset === "streams";
+  if (prefix === "") {
+    return [
+      ...grantsOn("TOPIC", "LITERAL", [EXCEPT_INTERNAL, WILDCARD], ["DESCRIBE_CONFIGS"]),
+      ...grantsOn("GROUP", "LITERAL", hasQueues ? [WILDCARD] : [], ["DESCRIBE_CONFIGS"]),
+    ];
+  }
+  const subjects = [prefix, prefix.replaceAll(".", "/")].map((start) => `_schemas:${start}`);
   return [
-    ...grants,
     ...grantsOn("TOPIC", "PREFIXED", [prefix], ["DESCRIBE_CONFIGS"]),
     ...grantsOn("TOPIC", "PREFIXED", subjects, [preset === "consumer" ? "DESCRIBE" : "WRITE"]),
+    ...grantsOn("GROUP", "PREFIXED", hasQueues ? [prefix] : [], ["DESCRIBE_CONFIGS"]),
+    ...grantsOn("TOPIC", "PREFIXED", hasQueues ? [DEAD_LETTERS + prefix] : [], ["READ", "DESCRIBE_CONFIGS"]),
   ];
 }
 

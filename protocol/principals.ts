@@ -39,3 +39,10 @@ export function principalOf(text: string): Principal {
 export function principalText({ principalType, principalName }: Principal): string {
   return `${principalType}:${principalName}`;
 }
+
+/** A list such as `User:a, User:b`, which Kafka would store as one principal that no client has. */
+export const namesSeveral = (text: string): boolean => /:.*[\s,;](user|group)\s*:/is.test(text);
+
+/** Of a user that `odradek users` or the HTTP API creates. Kafka's own API takes any name. */
+export const isUserName = (name: string): boolean => /^\w[\w.@-]{0,99}$/.test(name);
+export const USER_NAME_RULE = "Give one user name of at most 100 letters, digits, '.', '_', '@' and '-'.";

@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import type { Quota, QuotaEntity } from "../../src/services/http/admin-types.ts";
 import { plainValue } from "../../src/services/http/setting-units.ts";
 import { API, request } from "../lib/api.ts";
+import { changesIn, NOTHING_CHANGED } from "../lib/changes.ts";
 import { byteRate, count } from "../lib/format.ts";
 import { May } from "../lib/permissions.tsx";
 import { Confirm, FormDialog, openDialog } from "../ui/dialog.tsx";
@@ -118,11 +119,11 @@ function Entity({ entity }: { entity: QuotaEntity }): JSX.Element {
 }
 
 /** Takes the forms of the examples, and plain numbers. @throws Error */
-function numberOf({ label, example, format }: Kind, given: string): number {
-  const text = given.replace(/(\/s|%) *$/, "").trim();
-  const value = Number(format === byteRate ? plainValue(label, "bytes", text) : text);
+function numberOf({ key, label, example, format }: Kind, given: string): number {
+  const unit = example.endsWith("%") ? /%$/ : /\/s$/;
+  const value = Number(format === byteRate ? plainValue(key, "bytes", given) : given.trim().replace(unit, ""));
   if (Number.isFinite(value) && value > 0) return value;
-  throw new Error(`${label} must be above 0, such as ${example}.`);
+  throw new Error(`${label} must be a number above 0, such as ${example}.`);
 }
 
 function QuotaDialog({ quota }: { quota: Quota | null }): JSX.Element {
@@ -132,10 +133,12 @@ function QuotaDialog({ quota }: { quota: Quota | null }): JSX.Element {
   const submit = async (form: FormValues): Promise<string> => {
     const entity = quota?.entity ?? Object.fromEntries(parts.map((part) => [part, form[part] || null]));
     // An empty field removes only a limit that this dialog has shown.
-    const changed = kinds.filter(({ key }) => form[key]?.trim() || quota?.values[key] !== undefined);
-    if (changed.length === 0) throw new Error("Give at least one limit.");
-    const values = changed.map((kind) => [kind.key, form[kind.key]?.trim() ? numberOf(kind, form[kind.key]!) : null]);
-    await request("PATCH", PATH, { entity, values: Object.fromEntries(values) });
+    const filled = kinds.filter(({ key }) => form[key]?.trim() || quota?.values[key] !== undefined);
+    if (filled.length === 0) throw new Error("Give at least one limit.");
+    const limits = filled.map((kind) => [kind.key, form[kind.key]?.trim() ? numberOf(kind, form[kind.key]!) : null]);
+    const values = changesIn(Object.fromEntries(limits), quota?.values ?? {});
+    if (values === null) return NOTHING_CHANGED;
+    await request("PATCH", PATH, { entity, values });
     return "Saved the quota";
   };
   return (

@@ -28,7 +28,7 @@ export function GrantPreset(): JSX.Element {
   const all = grantsOf(preset as Preset, prefix?.trim());
   const granted = all.filter(({ resourceName }) => resourceName !== EXCEPT_INTERNAL);
   const warning = presetWarning(preset as Preset, prefix);
-  const byType = Map.groupBy(granted, ({ resourceType }) => resourceType);
+  const byResource = Map.groupBy(granted, ({ resourceType, resourceName }) => `${resourceType} ${resourceName}`);
   return (
     <FormDialog title="Grant a role" action="Grant" submit={submit} onInput={setValues}>
       <div class="grid fields">
@@ -37,10 +37,12 @@ export function GrantPreset(): JSX.Element {
         <Input label="Only names that begin with" name="prefix" placeholder="Any" />
       </div>
       <ul aria-label="Its ACLs">
-        {[...byType].map(([type, grants]) => (
-          <li key={type}>
+        {[...byResource].map(([resource, grants]) => (
+          <li key={resource}>
             Allow {grants.map(({ operation }) => words(operation)).join(", ")} on {resourceOf(grants[0]!)}
-            {type === "TOPIC" && granted.length < all.length && ", except the audit log and the other internal topics"}
+            {resource === "TOPIC *" &&
+              granted.length < all.length &&
+              ", except the audit log and the other internal topics"}
           </li>
         ))}
       </ul>

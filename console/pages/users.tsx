@@ -20,8 +20,11 @@ import type { Column } from "../ui/table.tsx";
 const PATH = `${API}/users`;
 const mechanisms: readonly ScramMechanism[] = ["SCRAM-SHA-512", "SCRAM-SHA-256"];
 
-/** The name goes into a parameter: a browser drops "." and ".." from a path. */
-const userPath = (name: string, query: Query): string => withQuery(`${PATH}/-`, { id: name, ...query });
+/** The name goes into a parameter: a browser drops "." and ".." from a path. Without one, the user would be "-". */
+function userPath(name: string, query: Query, suffix = ""): string {
+  if (name === "") throw new Error("Give the user's name.");
+  return withQuery(`${PATH}/-${suffix}`, { id: name, ...query });
+}
 
 export function UsersPage(): JSX.Element {
   const page = usePage<User>(PATH);
@@ -167,8 +170,8 @@ function DeleteUser({ user: { name } }: { user: User }): JSX.Element {
 
 function EndSessions(): JSX.Element {
   const submit = async ({ user = "" }: FormValues): Promise<string> => {
-    const id = user.trim().replace(/^User:/, "");
-    await request("DELETE", withQuery(`${PATH}/-/sessions`, { id }));
+    const id = user.trim();
+    await request("DELETE", userPath(id, {}, "/sessions"));
     return `Ended any sessions of ${id}`;
   };
   return (

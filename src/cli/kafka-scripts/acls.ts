@@ -1,6 +1,5 @@
 /** kafka-acls: adds, removes and lists ACLs. */
 import {
-  applicationGrants,
   EXCEPT_INTERNAL,
   type Grant,
   grantsOf,
@@ -24,7 +23,7 @@ import {
   supportedOperations,
   WILDCARD,
 } from "../../../protocol/acls.ts";
-import { GROUP_PREFIX, isGroup, isPrincipal } from "../../../protocol/principals.ts";
+import { GROUP_PREFIX, isGroup, isPrincipal, namesSeveral } from "../../../protocol/principals.ts";
 import {
   type Acl,
   type AclEntry,
@@ -199,13 +198,11 @@ function planRoles(options: Options): [ResourcePattern, AclEntry[]][] {
   if (options["resource-pattern-type"] !== "literal") {
     throw new ToolError("--preset and --member-of take no --resource-pattern-type; use --prefix.");
   }
+  const several = options.add && options["allow-principal"].find(namesSeveral);
+  if (several) throw new ToolError(`"${several}" names several principals. Repeat --allow-principal for each.`);
   const groups = options["member-of"].map((name) => (isGroup(name) ? name : `${GROUP_PREFIX}${name}`));
   const grants = [
     ...options.preset.flatMap((each) => grantsOf(each as Preset, options.prefix)),
-    // `odradek users` grants the subjects of a prefix with its preset.
-    ...(options.remove ? options.preset : [])
-      .flatMap((each) => applicationGrants(each as Preset, options.prefix))
-      .filter(({ resourceName }) => resourceName.startsWith("_schemas:")),
     ...groups.map(membershipIn),
   ];
   const byResource = Map.groupBy(grants, ({ resourceType, resourceName }) => `${resourceType} ${resourceName}`);

@@ -14,6 +14,7 @@ test.each([
   ["segment.bytes", "1.5GiB", "1610612736"],
   ["log.retention.hours", "2 weeks", "336"],
   ["leader.replication.throttled.rate", "5 MB", "5000000"],
+  ["leader.replication.throttled.rate", "5 mb/s", "5000000"],
 ])("%s=%j is %s", (name, text, expected) => expect(plain(name, text)).toBe(expected));
 
 test.each([
@@ -26,6 +27,9 @@ test.each([
   ["retention.ms", "1h 30", "a duration"],
   ["segment.ms", "forever", "a duration"],
   ["retention.bytes", "10m", "a size"],
+  ["retention.bytes", "5 MB/s", "a size"],
+  ["leader.replication.throttled.rate", "10 Mb/s", "bits or bytes"],
+  ["leader.replication.throttled.rate", "50%", "a size"],
   ["retention.bytes", "7d", "a size"],
   ["log.retention.hours", "30min", "a whole number of hours"],
 ])("%s=%j is rejected", (name, text, part) => expect(() => plain(name, text)).toThrow(part));

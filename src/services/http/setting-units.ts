@@ -40,6 +40,8 @@ export function unitOf(name: string): SettingUnit | null {
  * @throws RangeError with a sentence for the user
  */
 export function plainValue(name: string, unit: SettingUnit, given: string): string {
+  const isRate = unit === "bytes" && /rate$|throttle$/i.test(name);
+  if (isRate && /[\db] *\/s *$/i.test(given)) return plainValue(name, unit, given.replace(/ *\/s *$/i, ""));
   const text = given.trim().toLowerCase();
   if (/^([+-]?\d+)?$/.test(text)) return given;
   if (/^(unlimited|forever)$/.test(text) && /retention\.(ms|bytes|minutes|hours)$/.test(name)) {
@@ -51,6 +53,9 @@ export function plainValue(name: string, unit: SettingUnit, given: string): stri
   if (!isWhole || terms.some(([, , , word = ""]) => !factors.has(word))) {
     const expected = unit === "bytes" ? "a size, such as 500 MB or 10 GiB" : "a duration, such as 30s, 1h 30min or 7d";
     throw new RangeError(`${name} must be a number of ${unit}, or ${expected}.`);
+  }
+  if (unit === "bytes" && /[KMGT]i?b/.test(given)) {
+    throw new RangeError(`In ${name}, a small b could be bits or bytes: write a number of bytes, such as 10 MB.`);
   }
   // A retention of six months must not become one of six minutes.
   if (/M(?![A-Za-z])/.test(given)) {

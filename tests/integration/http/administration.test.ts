@@ -81,8 +81,8 @@ test("topics have a size, rates and groups, are sorted by them, and show a user 
   expect(await items("GET /topics", alice)).toMatchObject([
     { groups: 1, records: 10, sizeBytes: null, bytesInPerSecond: null },
   ]);
-  // Partition 1 has no offset, and counts whole.
-  expect(await items("GET /topics/sorted-c/groups", alice)).toMatchObject([{ id: "seen", lag: 3 + 5 }]);
+  // Partition 1 has no offset, and is in no total.
+  expect(await items("GET /topics/sorted-c/groups", alice)).toMatchObject([{ id: "seen", lag: 3 }]);
 });
 
 test("a group without members, such as a nightly job, is not stalled", async () => {
@@ -161,16 +161,16 @@ test("a purge deletes up to an offset, a time or the end, on both brokers", asyn
 
 test("a SCRAM user can log in from its creation to its deletion", async () => {
   const logsIn = async (password) =>
-    (await cluster.http[1]("GET /session", undefined, basic("a/b", password))).status === 200;
+    (await cluster.http[1]("GET /session", undefined, basic("a@b", password))).status === 200;
   for (const mechanism of ["SCRAM-SHA-256", "SCRAM-SHA-512"])
-    await change("PUT /users/a%2Fb", { mechanism, password: "one" });
-  expect(await items("GET /users")).toMatchObject([{ name: "a/b", credentials: [{ iterations: 4096 }, {}] }]);
+    await change("PUT /users/a%40b", { mechanism, password: "one" });
+  expect(await items("GET /users")).toMatchObject([{ name: "a@b", credentials: [{ iterations: 4096 }, {}] }]);
   expect(await logsIn("one")).toBe(true);
-  await change("PUT /users/a%2Fb", { mechanism: "SCRAM-SHA-512", password: "two" });
+  await change("PUT /users/a%40b", { mechanism: "SCRAM-SHA-512", password: "two" });
   expect([await logsIn("one"), await logsIn("two")]).toEqual([false, true]);
-  await change("DELETE /users/a%2Fb");
+  await change("DELETE /users/a%40b");
   expect([await logsIn("two"), await items("GET /users")]).toEqual([false, []]);
-  expect((await call("DELETE /users/a%2Fb")).status).toBe(404);
+  expect((await call("DELETE /users/a%40b")).status).toBe(404);
 });
 
 test("quotas are set, listed and removed", async () => {

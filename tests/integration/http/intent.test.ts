@@ -26,7 +26,9 @@ test("ACLs and presets are stored so that they can match", async () => {
     expect(await call("POST /acls/preset", { ...preset, prefix })).toMatchObject(rejected(400, "prefix"));
   await call("POST /acls/preset", { ...preset, prefix: "shop. " });
   const { items } = (await call("GET /acls")).body;
-  expect(new Set(items.map((each) => `${each.principal} ${each.resourceName}`))).toEqual(new Set(["User:shop shop."]));
+  expect(new Set(items.map((each) => `${each.principal} ${each.resourceName}`))).toEqual(
+    new Set(["shop.", "_schemas:shop.", "_schemas:shop/", "dlq.shop."].map((name) => `User:shop ${name}`)),
+  );
 });
 
 test("a quota is stored for the user's name, and one that another tool has stored keeps its own", async () => {
@@ -51,6 +53,7 @@ test("a user is created only once, and only knowingly under a name that has righ
   expect((await put("bob?create=true")).status).toBe(204);
   expect(await put("bob?create=true&force=true", "SCRAM-SHA-256")).toMatchObject(rejected(409, "exists already"));
   expect(await put("bob%20")).toMatchObject(rejected(400, "whitespace"));
+  expect(await put("-?id=")).toMatchObject(rejected(400, "one user name"));
   expect(await put("admin?create=true")).toMatchObject(rejected(409, "force=true"));
   await call("POST /acls", { ...acl, principal: "User:carol", resourceName: "c" });
   expect(await put("carol?create=true")).toMatchObject(rejected(409, "has 1 ACL already"));

@@ -1,6 +1,6 @@
 /** The client's and Streams' defaults where something else is down, or the user lacks a right. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
-import { grantsOf } from "../../../protocol/acl-presets.ts";
+import { definingGrants, grantsOf } from "../../../protocol/acl-presets.ts";
 import { aclsOf } from "../../../src/cli/odradek-commands/users/rights.ts";
 import { Kafka, Serdes, typedTopic } from "../../../src/lib/client.ts";
 import { Streams, StreamsBuilder } from "../../../src/streams/index.ts";
@@ -113,7 +113,7 @@ describe("with ACLs", () => {
     const acl = [
       ...aclsOf("app", streams),
       ...aclsOf("limited", withoutTransactions),
-      ...aclsOf("reader", grantsOf("consumer", "shop.")),
+      ...aclsOf("reader", definingGrants("consumer", "shop.")),
     ].map(({ patternType, ...each }) => ({ ...each, resourcePatternType: patternType }));
     await using admin = kafkaAs("admin").admin();
     await admin.createAcls({ acl });

@@ -2,14 +2,15 @@
 
 import { counted } from "../../../../base/text.ts";
 import {
-  applicationGrants,
   EXCEPT_INTERNAL,
+  grantsOf,
   type Preset,
   presetNames,
   presetWarning,
   rankOf,
 } from "../../../../protocol/acl-presets.ts";
 import { permissionTypes } from "../../../../protocol/acls.ts";
+import { isUserName, USER_NAME_RULE } from "../../../../protocol/principals.ts";
 import { NODE_USER } from "../../../broker/config/rows/own.ts";
 import type { Acl } from "../../../client/admin/acls.ts";
 import { deleteCredential, describeCredentials, type UserCredentials } from "../../../client/admin/scram.ts";
@@ -41,9 +42,7 @@ const presetOptions = {
 
 function userOf({ operands }: ToolContext): string {
   const [user = "", ...others] = operands;
-  if (others.length > 0 || !/^\w[\w.@-]{0,99}$/.test(user)) {
-    throw new ToolError("Give one user name of at most 100 letters, digits, '.', '_', '@' and '-'.");
-  }
+  if (others.length > 0 || !isUserName(user)) throw new ToolError(USER_NAME_RULE);
   if (user === NODE_USER || user === "ANONYMOUS") throw new ToolError(`${user} is reserved, and takes no password.`);
   return user;
 }
@@ -58,7 +57,7 @@ function presetAcls(user: string, presets: readonly Preset[], prefix: string | u
   }
   for (const warning of new Set(presets.flatMap((preset) => presetWarning(preset, prefix) ?? [])))
     context.warn(warning);
-  return presets.flatMap((preset) => aclsOf(user, applicationGrants(preset, prefix)));
+  return presets.flatMap((preset) => aclsOf(user, grantsOf(preset, prefix)));
 }
 
 /** The marker of an application's preset would also hide the schemas and Connect's topics from the user's backups. */
@@ -149,7 +148,10 @@ const list = tool({
       .map((each) => ({ ...each, ...rightsIn(acls.get(`User:${each.user}`) ?? []) }));
     if (options.json) return context.printJson(users);
     for (const each of users) {
-      const rights = each.presets.map(({ preset, prefix }) => `${preset} on ${prefix}*`);
+      const rights = each.presets.map(({ preset, prefix, missingAcls }) => {
+        const lack = missingAcls ? ` (without ${counted(missingAcls.length, "ACL")}; grant it again)` : "";
+        return `${preset} on ${prefix}*${lack}`;
+      });
       if (each.otherAcls.length > 0) rights.push(counted(each.otherAcls.length, "other ACL"));
       const note = rotationOf(each) === null ? "" : "; two passwords, until rotate-password --finish";
       context.print(printable(`${each.user}: ${rights.join(", ") || "no ACLs of its own"}${note}`));

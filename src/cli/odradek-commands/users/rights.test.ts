@@ -1,15 +1,16 @@
 import { expect, test } from "bun:test";
-import { applicationGrants, grantsOf } from "../../../../protocol/acl-presets.ts";
+import { definingGrants, grantsOf } from "../../../../protocol/acl-presets.ts";
 import { aclsOf, rightsIn } from "./rights.ts";
 
 const outside = (preset) =>
-  [...new Set(applicationGrants(preset, "shop.").map((each) => `${each.patternType} ${each.resourceName}`))].filter(
+  [...new Set(grantsOf(preset, "shop.").map((each) => `${each.patternType} ${each.resourceName}`))].filter(
     (name) => name !== "PREFIXED shop.",
   );
 
-test("beyond its prefix, a preset reaches only that prefix's subjects and workers", () => {
+test("beyond its prefix, a preset reaches only that prefix's subjects, dead letters and workers", () => {
   const subjects = ["PREFIXED _schemas:shop.", "PREFIXED _schemas:shop/"];
-  for (const preset of ["producer", "consumer", "streams"]) expect(outside(preset)).toEqual(subjects);
+  expect(outside("producer")).toEqual(subjects);
+  for (const preset of ["consumer", "streams"]) expect(outside(preset)).toEqual([...subjects, "PREFIXED dlq.shop."]);
   expect(outside("connect")).toEqual([
     ...["configs", "offsets", "status", "workers"].map((name) => `LITERAL _connect.shop.${name}`),
     "LITERAL connect-cluster-_connect.shop.workers",
@@ -19,11 +20,15 @@ test("beyond its prefix, a preset reaches only that prefix's subjects and worker
 });
 
 test("a user's ACLs are shown as the largest presets that they amount to", () => {
-  const grants = [...applicationGrants("streams", "a."), ...grantsOf("consumer", "b."), grantsOf("producer", "c.")[0]];
+  const grants = [...grantsOf("streams", "a."), ...definingGrants("consumer", "b."), grantsOf("producer", "c.")[0]];
   expect(rightsIn(aclsOf("u", grants))).toEqual({
     presets: [
       { preset: "streams", prefix: "a." },
-      { preset: "consumer", prefix: "b." },
+      {
+        preset: "consumer",
+        prefix: "b.",
+        missingAcls: expect.arrayContaining(["ACL ALLOW READ on TOPIC:PREFIXED:dlq.b."]),
+      },
     ],
     otherAcls: ["ACL ALLOW WRITE on TOPIC:PREFIXED:c."],
   });
@@ -32,7 +37,7 @@ test("a user's ACLs are shown as the largest presets that they amount to", () =>
 test.each(["producer", "consumer", "streams", "connect"])(
   "no right of %s covers the cluster's own topics",
   (preset) => {
-    const ofTopics = applicationGrants(preset).filter(({ resourceType }) => resourceType === "TOPIC");
+    const ofTopics = grantsOf(preset).filter(({ resourceType }) => resourceType === "TOPIC");
     const on = (name) => new Set(ofTopics.flatMap((each) => (each.resourceName === name ? each.operation : [])));
     expect(on("*:except-internal")).toEqual(on("*"));
   },

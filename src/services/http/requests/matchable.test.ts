@@ -24,6 +24,8 @@ test.each([
   [{ principal: "Users:shop" }, "User:NAME"],
   [{ principal: "User: " }, "User:NAME"],
   [{ principal: "User:shop-*" }, "only for a whole name"],
+  [{ principal: "User:a, User:b" }, "several principals"],
+  [{ principal: "User:a;group:b" }, "several principals"],
   [{ host: "localhost" }, "IP address"],
   [{ resourceType: "GROUP", operation: "WRITE" }, "No request needs WRITE"],
 ])("%j is rejected", (given, message) => {
@@ -46,9 +48,10 @@ test("what can match stays as it is, and so do the ACLs of every preset", () => 
 test("a quota's names are corrected or rejected", () => {
   expect(matchableEntity({ user: "User:shop ", clientId: null })).toEqual({ user: "shop", clientId: null });
   expect(matchableEntity({ clientId: "user:a" })).toEqual({ clientId: "user:a" });
-  for (const user of ["Group:ops", "shop-*", "*", " ", "<default>"]) expect(() => matchableEntity({ user })).toThrow();
+  for (const user of ["Group:ops", "shop-*", "*", " ", "<default>", "a, User:b"])
+    expect(() => matchableEntity({ user })).toThrow();
 });
 
-test.each(["bob ", "\tbob", "User:bob", "*"])("%j is no name for a new user", (name) => {
+test.each(["bob ", "\tbob", "User:bob", "*", "", "a b", "-"])("%j is no name for a new user", (name) => {
   expect(() => checkUserName(name)).toThrow();
 });

@@ -5,7 +5,7 @@
 import { isIP } from "node:net";
 import { EXCEPT_INTERNAL } from "../../../../protocol/acl-presets.ts";
 import { type Operation, type ResourceType, supportedOperations, WILDCARD } from "../../../../protocol/acls.ts";
-import { isGroup } from "../../../../protocol/principals.ts";
+import { isGroup, isUserName, namesSeveral, USER_NAME_RULE } from "../../../../protocol/principals.ts";
 import { javaHostText } from "../../../broker/server/host-text.ts";
 import { badRequest } from "../../../common/http/errors.ts";
 import { SCHEMAS_TOPIC } from "../../registry/records.ts";
@@ -24,6 +24,7 @@ export function matchablePrincipal(text: string): string {
   if (type === undefined || name === "") {
     throw badRequest(`No client has the principal "${text}". Write User:NAME or Group:NAME.`);
   }
+  if (namesSeveral(text)) throw badRequest(`"${text}" names several principals. Give one at a time.`);
   if (name !== WILDCARD && looksLikePattern(name)) {
     throw badRequest(`No client has the principal "${text}": a * stands only for a whole name.`);
   }
@@ -69,10 +70,18 @@ export function matchableEntity(entity: QuotaEntity): QuotaEntity {
     const [, type, rest = text] = (part === "user" && PRINCIPAL.exec(text)) || [];
     const name = rest.trim();
     if (type?.toLowerCase() === "group") throw badRequest("A quota applies to a user, and not to a group.");
+    if (part === "user" && namesSeveral(`User:${name}`)) throw badRequest("A quota applies to one user.");
     if (name !== "" && name !== "<default>" && !looksLikePattern(name)) return name;
     throw badRequest(`No client matches "${text}". A quota takes one whole name, or no name for the default.`);
   };
   return Object.fromEntries(Object.entries(entity).map(([part, text]) => [part, text && matchable(part, text)]));
+}
+
+/** For a route about a user that may exist anywhere, such as in a directory. It takes a name or a principal. */
+export function matchableUser(text: string): string {
+  const principal = matchablePrincipal(PRINCIPAL.test(text) ? text : `User:${text}`);
+  if (isGroup(principal)) throw badRequest(`"${text}" is a group. Name a user.`);
+  return principal;
 }
 
 /** It is not corrected, because the corrected name may be that of another user. */
@@ -80,4 +89,5 @@ export function checkUserName(name: string): void {
   if (name !== name.trim()) throw badRequest(`The name "${name}" begins or ends with whitespace.`);
   if (PRINCIPAL.test(name)) throw badRequest(`"${name}" is a principal. Give only the user's name.`);
   if (name === WILDCARD) throw badRequest("In an ACL, * stands for every user, so it cannot be the name of one.");
+  if (!isUserName(name)) throw badRequest(USER_NAME_RULE);
 }

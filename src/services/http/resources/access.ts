@@ -24,6 +24,7 @@ import type { RequestWork } from "../../../common/http/work.ts";
 import { masksTopic, readsMasked, rulesOf } from "../../masking/views.ts";
 import type { Access, AccessQuestion, TopicAccess } from "../admin-types.ts";
 import type { Session } from "../kafka/session.ts";
+import { matchablePrincipal, matchableResource } from "../requests/matchable.ts";
 import { name, oneOf } from "../requests/schemas.ts";
 import { decodedAcl } from "./acls.ts";
 import { checkedUser } from "./checked-user.ts";
@@ -44,7 +45,13 @@ export const access: Resource = async (app) => {
     },
     requiredQuery: ["principal", "operation", "resourceType", "resourceName"],
   };
-  route(app, CHECK_ROUTE, check, async ({ session, work, query }) => {
+  route(app, CHECK_ROUTE, check, async ({ session, work, query: typed }) => {
+    session.require("DESCRIBE", "CLUSTER");
+    const query = {
+      ...typed,
+      principal: matchablePrincipal(typed.principal),
+      resourceName: matchableResource(typed.resourceType, typed.resourceName, false),
+    };
     const result = await accessOf(session, work, query);
     session.services.audit?.noted({
       ...actorOf(session.caller),
@@ -55,7 +62,7 @@ export const access: Resource = async (app) => {
       details: `${query.operation} as ${query.principal}${result.maskedView?.sample ? ", with a masked record" : ""}`,
       result: OK,
     });
-    return result;
+    return { ...(query.principal !== typed.principal && { principal: query.principal }), ...result };
   });
 
   const list = { summary: "The ACLs and masking rules that apply to a topic" };
@@ -64,13 +71,12 @@ export const access: Resource = async (app) => {
 
 /** By this node's authorizer, as for a request. @throws KafkaError */
 async function accessOf(session: Session, work: RequestWork, question: AccessQuestion): Promise<Access> {
-  const { operation, resourceType, resourceName, host } = question;
-  session.require("DESCRIBE", "CLUSTER");
+  const { operation, resourceType, resourceName } = question;
+  const host = question.host?.trim();
   const { services } = session;
   const { authorizer } = services;
   if (authorizer === null)
     throw new KafkaError("SECURITY_DISABLED", "No authorizer is configured: everything is allowed.");
-  if (!/^[^:]+:/.test(question.principal)) throw badRequest("A principal has a type and a name, as in User:alice.");
   if (host !== undefined && isIP(host) === 0) throw badRequest("The host must be an IP address.");
   if (operation === "ALL") throw badRequest("Name one operation: no request asks for ALL.");
   const { principal, tokenGroups, isFromDirectory, caveat } = await checkedUser(session, question);

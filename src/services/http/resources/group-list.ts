@@ -2,7 +2,7 @@
 import { GROUP_PREFIX, isGroup } from "../../../../protocol/principals.ts";
 import { badRequest } from "../../../common/http/errors.ts";
 
-const asPrincipal = (name: string): string => (isGroup(name) ? name : GROUP_PREFIX + name);
+const asPrincipal = (name: string): string => GROUP_PREFIX + name.replace(/^group\s*:\s*/i, "");
 
 /**
  * Returns principals. `text` is a JSON array of names, or names between commas. A comma does not separate inside a name

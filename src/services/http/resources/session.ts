@@ -3,6 +3,7 @@
 import { deferOrRun } from "../../../../base/cleanup.ts";
 import { isGroup } from "../../../../protocol/principals.ts";
 import { badRequest } from "../../../common/http/errors.ts";
+import { matchableUser } from "../requests/matchable.ts";
 import { name, oneOf } from "../requests/schemas.ts";
 import { endSessions, signOut } from "../sso/endings.ts";
 import { noAccessCause, operationsOn, permissionsOf } from "./permissions.ts";
@@ -65,7 +66,7 @@ export const session: Resource = async (app, gateway) => {
   const end = { summary: "End a user's console sessions", query: idQuery, status: 204 } as const;
   route(app, "DELETE /api/v1/users/:user/sessions", end, async ({ session, name }) => {
     session.require("ALTER", "CLUSTER");
-    await endSessions(session.services, `User:${name}`);
+    await endSessions(session.services, matchableUser(name));
     return null;
   });
 };
