@@ -1,6 +1,8 @@
 /** Fields of a record's JSON as columns, and records as CSV. */
 
 import type { StoredRecord } from "../../src/services/http/api-types.ts";
+import { decodeAsChoices } from "../../src/services/search/decode/choices.ts";
+import type { Decoded } from "../../src/services/search/types.ts";
 import { asText } from "./content.ts";
 
 type Part = "key" | "value";
@@ -10,6 +12,10 @@ const exact = JSON as { rawJSON?(text: string): object; isRawJSON?(value: unknow
 
 const PATHS_MAX = 100;
 const DEPTH_MAX = 4;
+
+/** Neither a schema nor the kind of topic says that the bytes have this format. Several values can have one text. */
+export const isGuess = (decoded: Decoded | undefined): boolean =>
+  decoded !== undefined && decoded.schemaId === undefined && decodeAsChoices.some((each) => each === decoded.format);
 
 /** Null for a null or binary key or value. */
 function textOf(record: StoredRecord, part: Part): string | null {
@@ -70,32 +76,50 @@ export function pathsIn(records: readonly StoredRecord[]): string[] {
 /** A spreadsheet runs text that begins like a formula, and turns digits into a number, unless it has an apostrophe. */
 const NOT_TEXT = /^[\s\p{Cc}]*[=+\-@＝＋－＠]|^[\t\r]|^\s*[\d.][\d.,]*(e[+-]?\d+)?\s*$/iu;
 
+/** A spreadsheet keeps this many digits of a number. */
+const DIGITS_MAX = 15;
+const BASE64_MARK = "base64:";
+
 function csvCell(value: unknown): string {
   if (value === undefined || value === null) return "";
-  if (typeof value !== "string" && !isContainer(value)) return fieldText(value);
   const text = fieldText(value);
-  return `"${NOT_TEXT.test(text) ? "'" : ""}${text.replaceAll('"', '""')}"`;
+  if (typeof value === "string" || isContainer(value))
+    return `"${NOT_TEXT.test(text) ? "'" : ""}${text.replaceAll('"', '""')}"`;
+  return text.replace(/e.*|\D/gi, "").replace(/^0+/, "").length > DIGITS_MAX ? `"'${text}"` : text;
 }
 
-/** With `fields` in place of the whole value. The first line has a byte order mark, by which Excel knows UTF-8. */
-export function csvLines(records: readonly StoredRecord[], fields: readonly string[]): string[] {
-  const whole = (record: StoredRecord, part: Part): string | null =>
-    record[part] === null ? null : (textOf(record, part) ?? `base64:${record[part]}`);
-  const header = [
-    "partition",
-    "offset",
-    "timestamp",
-    "transaction",
-    "key",
-    ...(fields.length > 0 ? fields : ["value"]),
-  ];
+function wholeOf(record: StoredRecord, part: Part): string | null {
+  const data = record[part];
+  if (typeof data !== "string") return null;
+  const text = isGuess(record[`${part}Decoded`]) ? null : textOf(record, part);
+  if (text !== null && !text.startsWith(BASE64_MARK)) return text;
+  return BASE64_MARK + (record[`${part}Encoding`] === "base64" ? data : new TextEncoder().encode(data).toBase64());
+}
+
+/**
+ * With `fields` in place of the whole value. The fields of a guess stay empty, and the value is then added. `chosen`
+ * has the parts whose format the user has named. The first line has a byte order mark, by which Excel knows UTF-8.
+ */
+export function csvLines(
+  records: readonly StoredRecord[],
+  fields: readonly string[],
+  chosen: readonly Part[] = [],
+): string[] {
+  const isGuessed = (record: StoredRecord, part: Part): boolean =>
+    !chosen.includes(part) && isGuess(record[`${part}Decoded`]);
+  const hasValue = fields.length === 0 || records.some((record) => isGuessed(record, "value"));
+  const header = ["partition", "offset", "timestamp", "transaction", "key", ...fields];
   const rows = records.map((record) => [
     record.partition,
     record.offset,
     record.timestamp,
     record.transaction,
-    whole(record, "key"),
-    ...(fields.length > 0 ? fields.map((path) => fieldOf(record, path)) : [whole(record, "value")]),
+    wholeOf(record, "key"),
+    ...fields.map((path) => (isGuessed(record, /^key\b/.test(path) ? "key" : "value") ? null : fieldOf(record, path))),
+    ...(hasValue ? [wholeOf(record, "value")] : []),
+    record.value === null,
   ]);
-  return [header, ...rows].map((cells, n) => `${n === 0 ? "\ufeff" : ""}${cells.map(csvCell).join(",")}\r\n`);
+  return [[...header, ...(hasValue ? ["value"] : []), "tombstone"], ...rows].map(
+    (cells, n) => `${n === 0 ? "\ufeff" : ""}${cells.map(csvCell).join(",")}\r\n`,
+  );
 }

@@ -22,7 +22,8 @@ export function Export({ fields, ...choice }: Choice & { fields: readonly string
       <p>
         Saves <strong>{choiceText(choice)}</strong>, the oldest first. Keys and values that are not text are base64, and
         transactional records are marked. JSON Lines have the schemas, and can be imported into any cluster. CSV has the
-        chosen columns, and an apostrophe before text that a spreadsheet would take for a formula or a number.
+        chosen columns, JSON where a schema decodes a record, and an apostrophe before what a spreadsheet would run as a
+        formula, or change as a number.
       </p>
       <Select
         label="Format"
@@ -61,7 +62,8 @@ async function download(
   const lacking: string[] = [];
   // A masked export cannot be imported.
   const schemas = isMasked ? null : new SchemaExport({ request }, choice.query.topic, (reason) => lacking.push(reason));
-  const lines = csvFields ? csvLines(records, csvFields) : await jsonLines(records, schemas);
+  const chosen = (["key", "value"] as const).filter((part) => (choice.query.filters[`${part}As`] ?? "auto") !== "auto");
+  const lines = csvFields ? csvLines(records, csvFields, chosen) : await jsonLines(records, schemas);
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob(lines, { type: csvFields ? "text/csv" : "application/jsonl" }));
   link.download = `${choice.query.topic}${isMasked ? ".masked" : ""}.${csvFields ? "csv" : "jsonl"}`;

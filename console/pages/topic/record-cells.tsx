@@ -4,14 +4,27 @@ import type { StoredRecord } from "../../../src/services/http/api-types.ts";
 import { isMaskHeader, MASKED_HEADER, WITHHELD_HEADER } from "../../../src/services/masking/marks.ts";
 import type { Decoded } from "../../../src/services/search/types.ts";
 import { asText, hex, withEscapes } from "../../lib/content.ts";
+import { isGuess } from "../../lib/record-fields.ts";
 import { Badge } from "../../ui/layout.tsx";
 
 const HEX_BYTES_MAX = 48;
 
 export const positionOf = ({ partition, offset }: StoredRecord): string => `${partition}-${offset}`;
 
-export const formatName = ({ format, schemaId }: Decoded): string =>
-  schemaId === undefined ? format : `${format} ${schemaId}`;
+/** A question mark says that nothing but the bytes speaks for the format. */
+const markedFormat = (decoded: Decoded): string =>
+  isGuess(decoded) && decoded.format !== "text" ? `${decoded.format}?` : decoded.format;
+
+export const formatName = (decoded: Decoded): string =>
+  decoded.schemaId === undefined ? markedFormat(decoded) : `${decoded.format} ${decoded.schemaId}`;
+
+export function FormatMark({ decoded }: { decoded: Decoded }): JSX.Element {
+  return (
+    <span title={isGuess(decoded) ? "No schema confirms this format. The record has the bytes." : undefined}>
+      <Badge>{markedFormat(decoded)}</Badge>
+    </span>
+  );
+}
 
 export function preview(
   base64: unknown,
@@ -26,7 +39,7 @@ export function preview(
   return (
     text ?? (
       <>
-        <Badge>{decoded?.format ?? "hex"}</Badge>{" "}
+        {decoded ? <FormatMark decoded={decoded} /> : <Badge>hex</Badge>}{" "}
         {decoded ? withEscapes(decoded.text) : hex(data.subarray(0, HEX_BYTES_MAX))}
       </>
     )

@@ -193,7 +193,7 @@ export function editingFlows(site, worker) {
       await field(page, "Format").selectOption("csv");
       const [download] = await Promise.all([page.waitForEvent("download"), submit(page, "Download")]);
       expect(readFileSync(await download.path(), "utf8")).toMatch(
-        /"value.id","value.buyer.name"\r\n0,0,\d+,,"k",9007199254740993,"'=1\+1"\r\n$/,
+        /"value.id","value.buyer.name","tombstone"\r\n0,0,\d+,,"k","'9007199254740993","'=1\+1",false\r\n$/,
       );
     });
   });

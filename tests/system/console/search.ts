@@ -121,8 +121,8 @@ export function searchFlows(site: () => Site, bootstrap: () => string): void {
     const originals = await stored("dead");
     await withPage(`${site().url}/topics/dead`, async (page) => {
       for (const text of [
-        'int64 4711msgpack {"n":17}',
-        'latin1 Köln am Rheinprotobuf {"1":150,"2":"hello"}',
+        'int64? 4711msgpack? {"n":17}',
+        'latin1? Köln am Rheinprotobuf? {"1":150,"2":"hello"}',
         "8=FIX.4.2\\x0158",
         "aborted given up",
         "open not yet",
