@@ -27,9 +27,10 @@ export async function prepareRemoval(
   if (fixed !== undefined) {
     throw new Rejected(`Node ${fixed.replicaId} votes in a static quorum (kraft.version 0), which cannot change.`);
   }
-  const registered = new Set((await access.brokers()).map(({ id }) => id));
+  // A broker that has stopped and has no replica is about to be unregistered, so it needs neither a cordon nor a drain.
+  const live = new Set((await access.brokers()).filter(({ isLive }) => isLive).map(({ id }) => id));
   const held = await replicaCounts(access);
-  const brokers = ids.filter((id) => registered.has(id) || held.has(id));
+  const brokers = ids.filter((id) => live.has(id) || held.has(id));
   const prepared = brokers.length === 0 ? null : await prepareDrain(access, brokers);
   const warning = quorumWarning(currentVoters.length, currentVoters.length - leaving.length);
   if (warning !== null) warn(warning);

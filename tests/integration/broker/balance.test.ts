@@ -140,7 +140,7 @@ test("the replication factor changes in both directions, and what cannot be done
   await ok("topics --alter --topic orders --replication-factor 4 --wait");
   expect(factors()).toEqual([4]);
   for (const [line, message] of [
-    ["brokers drain 2", "Topic orders needs 4 replicas, but only 3 of the brokers can hold one."],
+    ["brokers drain 2", "Topic orders needs 4 replicas, but only 3 of the brokers can hold one. First add a broker."],
     ["topics --alter --topic orders --replication-factor 5", "Topic orders needs 5 replicas, but only 4"],
     ["topics --alter --topic orders --replication-factor 0", "must be between 1 and 32767"],
     ["kafka-topics --alter --topic orders --replication-factor 2", "can only be used with --create"],

@@ -23,7 +23,7 @@ test("a drain, a new replication factor and a balancing run to their end", async
   expect(await replicaCounts()).toEqual([3, 3, 0]);
   expect(await admin("POST /topics/orders/replication-factor", { replicationFactor: 3 })).toMatchObject({
     status: 409,
-    body: { message: "Topic orders needs 3 replicas, but only 2 of the brokers can hold one." },
+    body: { message: "Topic orders needs 3 replicas, but only 2 of the brokers can hold one. First add a broker." },
   });
   expect((await admin("GET /brokers/3/safe-to-stop")).body.partitionsAtRisk).toBe(0);
   expect((await admin("GET /brokers/2/safe-to-stop")).body).toMatchObject({ isSafe: false, partitionsAtRisk: 3 });

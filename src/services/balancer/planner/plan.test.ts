@@ -100,6 +100,7 @@ test("a drain that cannot keep a partition whole names the reason, and leaves th
   const brokers = brokersOf(3, (id) => ({ disk: id === 3 ? full : null }));
   const partitions = [
     partitionOn("three", 0, [1, 2, 3]),
+    partitionOn("triple", 0, [1, 2, 3]),
     partitionOn("large", 0, [1, 2]),
     partitionOn("offline", 0, [1], { leader: -1 }),
     partitionOn("moving", 0, [2, 1], { addingReplicas: [2], removingReplicas: [1] }),
@@ -108,7 +109,7 @@ test("a drain that cannot keep a partition whole names the reason, and leaves th
     moves: [],
     deferred: 1,
     problems: [
-      "Topic three needs 3 replicas, but only 2 of the brokers can hold one.",
+      "Topics three, triple need 3 replicas, but only 2 of the brokers can hold one. First add a broker.",
       "No broker has the disk space for a replica of large-0.",
       "offline-0 is offline, so there is no replica to copy from.",
     ],

@@ -12,7 +12,7 @@ import { spreadTopics, spreadTotals } from "./counts.ts";
 import { DISK_MARGIN_PERCENT, Layout, type Node, type Part, type PlanOptions, type Snapshot } from "./layout.ts";
 import { balanceLeaders } from "./leaders.ts";
 import { evenLoads, replicaRole } from "./loads.ts";
-import { evacuateAndResize, relieveDisks, separate } from "./required.ts";
+import { evacuateAndResize, problemTexts, relieveDisks, separate } from "./required.ts";
 
 /** Bounds the time of a plan; the phases come to rest long before. */
 const PASSES_MAX = 100;
@@ -23,7 +23,7 @@ export function* planMoves(snapshot: Snapshot, options: PlanOptions): Steps<Plan
   const obstacles = yield* evacuateAndResize(layout);
   yield* balanceReplicas(layout);
   yield* balanceLeaders(layout, PASSES_MAX);
-  const all = [...obstacles.problems.values()];
+  const all = problemTexts(obstacles);
   const problems = all.slice(0, PROBLEMS_NAMED);
   if (all.length > PROBLEMS_NAMED) problems.push(`${all.length - PROBLEMS_NAMED} more topics cannot move.`);
   for (const node of options.balance ? layout.nodes : []) {

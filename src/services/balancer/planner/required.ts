@@ -1,5 +1,6 @@
 /** The moves that safety demands: draining, the replication factor, separate hosts and racks, and full disks. */
 import type { Steps } from "../../../../base/slices.ts";
+import { firstNames } from "../../../../base/text.ts";
 import { isReassigning } from "../cluster/access.ts";
 import type { MoveReason } from "../results.ts";
 import {
@@ -14,10 +15,28 @@ import {
   SHARED_HOST,
 } from "./layout.ts";
 
+/** A partition needs more brokers than can hold a replica. That is usually so for many topics at once. */
+interface Shortage {
+  readonly factor: number;
+  readonly usable: number;
+}
+
 export interface Obstacles {
   /** By topic: the first reason why one of its partitions cannot move. */
-  readonly problems: Map<string, string>;
+  readonly problems: Map<string, string | Shortage>;
   deferred: number;
+}
+
+/** The topics with the same shortage share a sentence. */
+export function problemTexts({ problems }: Obstacles): string[] {
+  const shortages = [...problems].flatMap(([topic, each]) => (typeof each === "string" ? [] : { topic, ...each }));
+  const texts = Array.from(Map.groupBy(shortages, ({ factor, usable }) => `${factor} ${usable}`).values(), (same) => {
+    const { factor, usable } = same[0] as Shortage;
+    const names = firstNames(same.map(({ topic }) => topic));
+    const subject = same.length === 1 ? `Topic ${names} needs` : `Topics ${names} need`;
+    return `${subject} ${factor} replicas, but only ${usable} of the brokers can hold one. First add a broker.`;
+  });
+  return [...texts, ...problems.values().filter((each) => typeof each === "string")];
 }
 
 /** Changes a partition completely or not at all. */
@@ -45,7 +64,7 @@ export function* evacuateAndResize(layout: Layout): Steps<Obstacles> {
 }
 
 /** Returns why it is not possible. A cordoned broker loses its replica too, because no target may name it. */
-function rebuild(layout: Layout, part: Part, factor: number, reason: MoveReason): string | null {
+function rebuild(layout: Layout, part: Part, factor: number, reason: MoveReason): string | Shortage | null {
   const { state, topic, replicas } = part;
   if (state.leader < 0) return `${topic.name}-${state.partition} is offline, so there is no replica to copy from.`;
   const mustGo = (node: Node): boolean => node.isLeaving || node.broker.isCordoned === true;
@@ -65,10 +84,7 @@ function rebuild(layout: Layout, part: Part, factor: number, reason: MoveReason)
   }
   const vacancies = [...replicas.filter(mustGo), ...Array.from({ length: factor - replicas.length }, () => null)];
   const free = layout.open.length - replicas.filter(({ isOpen }) => isOpen).length;
-  if (free < vacancies.length) {
-    const usable = factor - vacancies.length + free;
-    return `Topic ${topic.name} needs ${factor} replicas, but only ${usable} of the brokers can hold one.`;
-  }
+  if (free < vacancies.length) return { factor, usable: factor - vacancies.length + free };
   for (const from of vacancies) {
     const staying = replicas.filter((node) => !mustGo(node));
     const to = destination(layout, part, staying, (node) => layout.hasRoom(part, from, node, true));
