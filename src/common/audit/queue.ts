@@ -57,12 +57,12 @@ export class AuditQueue {
   }
 
   /** `isMinor`: any client can cause it, so it leaves half of the queue to the changes. */
-  add(occurrence: Occurrence, count: number, isMinor = false): void {
+  add(occurrence: Occurrence, count: number, isMinor = false, timestamp = this.#parts.clock.nowMs()): void {
     const { clock, random } = this.#parts;
     if (this.#isClosed) this.#lose(1, "the process is stopping");
     else if (this.#waiting.length >= (isMinor ? QUEUED_MAX / 2 : QUEUED_MAX)) this.#lose(1, "the queue is full");
     else {
-      const event = { id: randomUuid(random), timestamp: clock.nowMs(), ...this.#origin, ...occurrence, count };
+      const event = { id: randomUuid(random), timestamp, ...this.#origin, ...occurrence, count };
       this.#waiting.push({ event, giveUpMs: clock.ticksMs() + GIVE_UP_MS });
       this.#wake();
     }

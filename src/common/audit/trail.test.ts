@@ -38,6 +38,7 @@ test("repetitions are summed up each minute, and a series ends after a quiet one
   for (let n = 0; n < 50; n++) trail.noted(denial("a"));
   await clock.run(240_000, 60_000);
   expect([events.map(({ count }) => count), clock.pendingTimers]).toEqual([[1, 49], 0]);
+  expect(events[1].timestamp).toBe(events[0].timestamp);
   trail.noted(denial("a"));
   await clock.run(1);
   expect(events).toHaveLength(3);

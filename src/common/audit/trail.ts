@@ -24,6 +24,8 @@ const overflow: Omit<Occurrence, "category" | "interface"> = {
 interface Series {
   readonly occurrence: Occurrence;
   repeats: number;
+  /** Of the last repetition, which is the time of the event that sums them up. */
+  lastMs?: number;
 }
 
 export class AuditTrail {
@@ -76,7 +78,7 @@ export class AuditTrail {
     for (const all of [this.#successes, this.#failures]) {
       for (const [key, series] of all) {
         if (series.repeats === 0) all.delete(key);
-        else this.queue?.add(series.occurrence, series.repeats, series.occurrence.result !== OK);
+        else this.queue?.add(series.occurrence, series.repeats, series.occurrence.result !== OK, series.lastMs);
         series.repeats = 0;
       }
     }
@@ -100,6 +102,7 @@ export class AuditTrail {
     const known = all.get(key);
     if (known !== undefined) {
       known.repeats++;
+      known.lastMs = this.#clock.nowMs();
       return false;
     }
     all.set(key, { occurrence, repeats: 0 });
