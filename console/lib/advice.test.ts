@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { inConsoleTerms } from "./advice.ts";
+import { buttonFor, inConsoleTerms } from "./advice.ts";
 
 /** The lines of code with advice, with a word in place of each variable. */
 function adviceIn(file: string, advice: RegExp): string[] {
@@ -16,7 +16,11 @@ test.each([
   "balancer/operations.ts",
   "balancer/removal.ts",
   "mirror/coordinator/coordinator.ts",
+  "mirror/coordinator/definition.ts",
   "mirror/coordinator/failback.ts",
+  "mirror/coordinator/failover.ts",
+  "mirror/coordinator/rollback.ts",
+  "mirror/leader/copied-partition.ts",
   "mirror/coordinator/pauses.ts",
   "mirror/coordinator/promotion.ts",
   "mirror/coordinator/readiness.ts",
@@ -25,8 +29,14 @@ test.each([
   "mirror/coordinator/topics.ts",
   "status/verdict/application-rules.ts",
 ])("the console shows the advice of %s without flags and REST calls", (file) => {
-  const advice = /--force|--truncate|force=true|odradek (mirror|balance|brokers) |`(GET|POST) /;
+  const advice =
+    /--(force|truncate|failback|plain|consistent|topics|groups)|force=true|odradek (mirror|balance|brokers|connectors) |`(GET|POST) /;
   const lines = adviceIn(file, advice);
   expect(lines).not.toEqual([]);
   expect(lines.map(inConsoleTerms).filter((line) => advice.test(line))).toEqual([]);
+});
+
+test("a finding's command gives way to a button only where one does the same", () => {
+  expect(buttonFor("sudo odradek mirror resume dr")).toBe("Use Resume on the mirror's page.");
+  expect(buttonFor("odradek mirror copy-schemas dr")).toBeNull();
 });

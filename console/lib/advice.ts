@@ -20,9 +20,33 @@ const rewordings: readonly (readonly [theirs: RegExp, ours: string])[] = [
   [/run odradek balance --cancel/, "use “Cancel job”"],
   [/Run odradek balance --execute/, "Use “Run plan”"],
   [/run odradek brokers undrain \S+(?=\.)/, "use Undrain"],
-  [/`GET \S+\/status` at worker .*? has the cause/, "The connector's page has the cause"],
-  [/send `POST \S+\/restart\?includeTasks=true`/, "use Restart there"],
+  [/with odradek mirror pause \S+ --topics/, "with “Pause” in their rows"],
+  [/with `[^`]*mirror alter \S+ --topics PATTERN[^`]*`/, "under Edit"],
+  [/add --failback/, "tick “Fail back”"],
+  [/again with --failback/, "again with “Fail back”"],
+  [/with --plain/, "with “Keep every copied commit”"],
+  [/Leave out --topics/, "Leave Topics empty"],
+  [/A failover without --topics/, "A failover of all topics"],
+  [/failover --consistent,/, "a failover without “Keep every copied commit”,"],
+  [/with alter --groups/, "under Edit"],
+  [/with odradek mirror alter \S+ --source-config FILE/, "by entering the source's properties under Edit"],
+  [/`odradek mirror failover`/, "“Fail over”"],
+  [/with odradek consume --json and odradek replay --file/, "with Export and Import"],
+  [/with odradek mirror cancel \S+ here/, "with “Cancel switch” here"],
+  [
+    /`odradek connectors show [^`]*` on the machine of worker .*? prints the cause/,
+    "The connector's page has the cause",
+  ],
+  [/run `odradek connectors restart [^`]*` there/, "use Restart there"],
+  [
+    /Run `odradek connectors list` on that worker's machine/,
+    "Set `odradek.connect.urls` to that worker and see the Connectors page",
+  ],
 ];
 
 export const inConsoleTerms = (text: string): string =>
   rewordings.reduce((reworded, [theirs, ours]) => reworded.replace(new RegExp(theirs, "g"), ours), text);
+
+/** What to do in place of a finding's command; null if the console has no button for it. */
+export const buttonFor = (command: string): string | null =>
+  / mirror resume (?!.* --(force|truncate))/.test(command) ? "Use Resume on the mirror's page." : null;

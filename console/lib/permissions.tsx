@@ -3,7 +3,7 @@ import { type ComponentChildren, createContext } from "preact";
 import { useContext } from "preact/hooks";
 import type { Operation } from "../../protocol/acls.ts";
 import type { Permissions, PermissionsQuery } from "../../src/services/http/admin-types.ts";
-import { API } from "./api.ts";
+import { API, request } from "./api.ts";
 import { useResource } from "./resource.ts";
 import { withQuery } from "./router.ts";
 import { session } from "./session.ts";
@@ -28,6 +28,13 @@ export function useAllowsOn(resourceType: PermissionsQuery["resourceType"], reso
   const { data } = useResource<{ operations: readonly string[] }>(user?.aclsEnabled ? path : null, POLL_MS);
   if (user?.aclsEnabled === false) return (operation) => operation !== "READ_MASKED";
   return data && ((operation) => data.operations.includes(operation));
+}
+
+/** Ask before a request that the user has not made themselves: the audit log would record its denial as theirs. */
+export async function mayOnTopic(operation: Operation, resourceName: string): Promise<boolean> {
+  if (session.value?.aclsEnabled === false) return true;
+  const path = withQuery(`${API}/session/permissions`, { resourceType: "TOPIC", resourceName });
+  return (await request<{ operations: readonly string[] }>("GET", path)).operations.includes(operation);
 }
 
 /** For the parts of a topic's page. */

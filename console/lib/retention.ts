@@ -2,8 +2,9 @@
 import type { Purged, RetentionPreview } from "../../src/services/http/admin-types.ts";
 import type { Page, Setting, TopicSummary } from "../../src/services/http/api-types.ts";
 import { EXPIRY_MARGIN_MS, type Threat, threatsOf } from "../../src/services/topic-policies/retention-threats.ts";
-import { request } from "./api.ts";
+import { topicPath as pathOfTopic, request } from "./api.ts";
 import { bytes, count, duration, plural, recordsAtMost, sum } from "./format.ts";
+import { mayOnTopic } from "./permissions.tsx";
 
 type Values = Record<string, string | undefined>;
 
@@ -11,6 +12,11 @@ type Values = Record<string, string | undefined>;
 export async function settingsAt(path: string): Promise<Values> {
   const { items } = await request<Page<Setting>>("GET", `${path}?limit=1000`);
   return Object.fromEntries(items.map(({ name, value }) => [name, value ?? undefined]));
+}
+
+/** Null if the user may not see them. */
+export async function visibleSettings(topic: string): Promise<Values | null> {
+  return (await mayOnTopic("DESCRIBE_CONFIGS", topic)) ? settingsAt(`${pathOfTopic(topic)}/settings`) : null;
 }
 
 /** A broker's `log.retention.ms` is its topics' `retention.ms`, and overrides its minutes and hours. */
@@ -55,7 +61,7 @@ function effectText(preview: RetentionPreview | null): string {
 }
 
 async function topicLoss(path: string, { cause, beyond }: Threat, retentionMs: number | null): Promise<string | null> {
-  const { records, sizeBytes } = await request<TopicSummary>("GET", path);
+  const { name, records, sizeBytes } = await request<TopicSummary>("GET", path);
   if (records === 0) return null;
   const all = `the topic's records (${records === null ? "an unknown number" : `up to ${count(records)}`})`;
   if (beyond !== undefined && "bytes" in beyond) {
@@ -67,7 +73,8 @@ async function topicLoss(path: string, { cause, beyond }: Threat, retentionMs: n
   const kept = `Records are kept for ${retentionMs < 1_000 ? `${retentionMs} ms` : duration(retentionMs)}.`;
   const preview = { dryRun: true, beforeTimestamp: Math.max(0, Date.now() + EXPIRY_MARGIN_MS - retentionMs) };
   // The preview needs the ACL Delete, and a leader for every partition.
-  const plan = await request<Purged>("POST", `${path}/purge`, preview).catch(() => null);
+  const mayPreview = await mayOnTopic("DELETE", name);
+  const plan = mayPreview ? await request<Purged>("POST", `${path}/purge`, preview).catch(() => null) : null;
   if (plan === null) return `${kept} All older ones of ${all} are deleted.`;
   const expiring = sum(plan.partitions.map((each) => each.records));
   if (expiring === 0 && beyond !== undefined) return null;

@@ -3,7 +3,8 @@ import type { JSX } from "preact";
 import type { ConnectedClient } from "../../src/services/http/admin-types.ts";
 import { API } from "../lib/api.ts";
 import { byteRate, count, duration, rate, totalOf, UNKNOWN } from "../lib/format.ts";
-import { Search } from "../ui/fields.tsx";
+import { useQuery } from "../lib/router.ts";
+import { Search, Toggle } from "../ui/fields.tsx";
 import { Card, Empty, PageHeader } from "../ui/layout.tsx";
 import { PagedTable, useSortedPage } from "../ui/paged-table.tsx";
 import type { Column } from "../ui/table.tsx";
@@ -76,7 +77,7 @@ export function ClientsPage(): JSX.Element {
 }
 
 export function ClientsTable({ broker }: { broker?: number }): JSX.Element {
-  const page = useSortedPage<ConnectedClient>(`${API}/clients`, { broker });
+  const page = useSortedPage<ConnectedClient>(`${API}/clients`, { broker, internal: useQuery().internal === "true" });
   const empty = (
     <Empty title="No client is connected">
       <p>This lists the connections of the Kafka listeners, and not those of HTTP.</p>
@@ -85,6 +86,7 @@ export function ClientsTable({ broker }: { broker?: number }): JSX.Element {
   const actions = (
     <>
       <Search label="Search clients" />
+      <Toggle label="The nodes' own" name="internal" />
       {page.data && <span class="muted">{totalOf(page.data)} connected</span>}
     </>
   );

@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import type { Cluster, ClusterVerdict, NodeStatus, StatusFinding } from "../../src/services/http/api-types.ts";
 import { costText, datedMessage } from "../../src/services/status/verdict/presentation.ts";
-import { inConsoleTerms } from "../lib/advice.ts";
+import { buttonFor, inConsoleTerms } from "../lib/advice.ts";
 import { dateTime, duration, recentTime, UNKNOWN } from "../lib/format.ts";
 import { groupUrl } from "../lib/router.ts";
 import { NodeState, Snippet } from "../ui/kafka.tsx";
@@ -57,7 +57,9 @@ export function Health({ health: { status, summary, verdict } }: Pick<Cluster, "
 }
 
 function Finding({ finding, nowMs }: { readonly finding: StatusFinding; readonly nowMs: number }): JSX.Element {
-  const { severity, effect, fix, manual, commands = [], silencedUntilMs, code, subject } = finding;
+  const { severity, effect, fix, manual, silencedUntilMs, code, subject } = finding;
+  const commands = finding.commands?.filter((each) => buttonFor(each) === null) ?? [];
+  const buttons = finding.commands?.flatMap((each) => buttonFor(each) ?? []) ?? [];
   const [, page, urlOf] = pages.find(([codes]) => codes.test(code)) ?? [];
   return (
     <li>
@@ -73,6 +75,7 @@ function Finding({ finding, nowMs }: { readonly finding: StatusFinding; readonly
               .map((part, index) => (index % 2 ? <code key={part}>{part}</code> : part))}
           </p>
         )}
+        {buttons.length > 0 && <p class="muted">{buttons.join(" ")}</p>}
         {urlOf && subject !== undefined && <a href={urlOf(subject)}>{page}</a>}
         {commands.length > 0 && <Snippet text={commands.join("\n")} />}
         {silencedUntilMs !== undefined && <p class="muted">Silenced until {dateTime(silencedUntilMs)}.</p>}

@@ -15,9 +15,11 @@ interface InputProps extends FieldProps {
   readonly required?: boolean;
   readonly min?: number;
   readonly max?: number;
+  /** Why the form cannot be submitted with what the field holds. */
+  readonly problem?: string | false;
 }
 
-export function Input({ label, initial, type = "text", ...attributes }: InputProps): JSX.Element {
+export function Input({ label, initial, type = "text", problem, ...attributes }: InputProps): JSX.Element {
   const typed = { type, step: type === "text" || type === "password" ? undefined : 1 } as { type: "text" };
   return (
     <label class="field">
@@ -25,10 +27,17 @@ export function Input({ label, initial, type = "text", ...attributes }: InputPro
       <input
         {...attributes}
         {...typed}
+        aria-label={label}
+        aria-invalid={problem ? true : undefined}
         defaultValue={String(initial ?? "")}
         autocomplete={type === "password" ? "new-password" : "off"}
         spellcheck={false}
       />
+      {problem && (
+        <small class="problem" role="alert">
+          {problem}
+        </small>
+      )}
     </label>
   );
 }

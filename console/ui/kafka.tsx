@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useContext, useMemo } from "preact/hooks";
-import type { NodeStatus, PartitionProblem, TopicPartition } from "../../src/services/http/api-types.ts";
+import type { BrokerInfo, NodeStatus, PartitionProblem, TopicPartition } from "../../src/services/http/api-types.ts";
 import { ROOT_URL } from "../lib/base-path.ts";
 import { recentTime, UNKNOWN, words } from "../lib/format.ts";
 import { AllowedOnTopic, useAllows } from "../lib/permissions.tsx";
@@ -37,10 +37,11 @@ export function NodeState({
   node,
   up = "up",
 }: {
-  node: Pick<NodeStatus, "state" | "downSinceMs">;
+  node: Pick<NodeStatus, "state" | "downSinceMs"> & Partial<Pick<BrokerInfo, "cordon">>;
   up?: string;
 }): JSX.Element {
-  const { state, downSinceMs } = node;
+  const { state, downSinceMs, cordon } = node;
+  if (state === "up" && cordon) return <Badge tone="warn">{cordon}</Badge>;
   if (state === "up") return <Badge tone="good">{up}</Badge>;
   const since = downSinceMs === null ? "" : ` since ${recentTime(downSinceMs).slice(0, -3)}`;
   return <Badge tone={state === "down" ? "bad" : "warn"}>{state + since}</Badge>;

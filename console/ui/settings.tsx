@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import type { Page, Setting } from "../../src/services/http/api-types.ts";
 import { plainValue } from "../../src/services/http/setting-units.ts";
 import { request } from "../lib/api.ts";
+import { NOTHING_CHANGED } from "../lib/changes.ts";
 import { bytes, duration, UNKNOWN } from "../lib/format.ts";
 import { May } from "../lib/permissions.tsx";
 import { useResource } from "../lib/resource.ts";
@@ -186,12 +187,14 @@ function Edit(props: SettingProps): JSX.Element {
     const text = textOf(values);
     const save = (): Promise<string> => change(props, text, values.scope);
     const plain = setting.unit === null ? text : plainValue(name, setting.unit, text);
+    if (plain.trim() === value && source === (values.scope ?? props.kind)) return NOTHING_CHANGED;
     return unlessItDeletes(props, plain.trim(), "Save", save);
   };
+  const isBlank = setting.unit !== null && typed.value?.trim() === "";
   return (
-    <FormDialog title={name} action="Save" submit={submit} onInput={setTyped}>
+    <FormDialog title={name} action="Save" submit={submit} canSubmit={!isBlank} onInput={setTyped}>
       {documentation && <p class="muted">{documentation}</p>}
-      <ValueField setting={setting} />
+      <ValueField setting={setting} problem={isBlank && "Enter a value. To remove one that is set, use Reset."} />
       <Preview setting={setting} text={typed.value ?? ""} />
       {isClusterWide && (
         <Select
@@ -208,7 +211,8 @@ function Edit(props: SettingProps): JSX.Element {
   );
 }
 
-function ValueField({ setting: { value, choices, isList, sensitive } }: { setting: Setting }): JSX.Element {
+function ValueField({ setting, problem }: { setting: Setting; problem: string | false }): JSX.Element {
+  const { value, choices, isList, sensitive } = setting;
   if (choices === null)
     return (
       <Input
@@ -217,6 +221,7 @@ function ValueField({ setting: { value, choices, isList, sensitive } }: { settin
         type={sensitive ? "password" : "text"}
         initial={value ?? ""}
         required={sensitive}
+        problem={problem}
       />
     );
   const current = value?.toLowerCase().split(/\s*,\s*/) ?? [];

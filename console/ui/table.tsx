@@ -27,7 +27,12 @@ export interface TableProps<Row> {
 export const PAGE_SIZE = 50;
 
 export function Table<Row>({ rows, columns, keyOf, empty, pageSize = PAGE_SIZE, opens }: TableProps<Row>): JSX.Element {
-  const [wanted, setOffset] = useState(0);
+  // Another search or cursor in the URL means other rows, which begin at their first page. Opening a record does not.
+  const view = JSON.stringify({ ...useQuery(), record: undefined });
+  const [chosen, choose] = useState({ view, offset: 0 });
+  if (chosen.view !== view) choose({ view, offset: 0 });
+  const wanted = chosen.view === view ? chosen.offset : 0;
+  const setOffset = (offset: number): void => choose({ view, offset });
   if (rows.length === 0) return <>{empty}</>;
   const offset = wanted < rows.length ? wanted : 0;
   return (

@@ -139,7 +139,7 @@ function Planned({
   };
   const tones = { live: "good", cordoned: "warn", down: "bad" } as const;
   const stateOf = ({ id, state }: BrokerSpread): JSX.Element => {
-    const node = nodes.find((each) => each.id === id && each.state !== "up");
+    const node = nodes.find((each) => each.id === id && (each.state !== "up" || each.cordon !== null));
     return node ? <NodeState node={node} /> : <Badge tone={tones[state]}>{state}</Badge>;
   };
   // The plan estimates its size from the other replicas.

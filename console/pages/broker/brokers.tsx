@@ -22,7 +22,8 @@ import { SpaceCard } from "./space.tsx";
 const tabs = ["settings", "disks", "clients"];
 
 const useCluster = () => useResource<Cluster>(requests.cluster.path, requests.cluster.pollMs);
-const useDisks = () => useResource<Page<LogDirectory>>(requests.disks.path, requests.disks.pollMs);
+const useDisks = () =>
+  useResource<Page<LogDirectory>>(useAllows()("DESCRIBE") ? requests.disks.path : null, requests.disks.pollMs);
 
 export function BrokersPage(): JSX.Element {
   const cluster = useCluster();

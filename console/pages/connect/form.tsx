@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { HIDDEN } from "../../../src/common/config/redaction.ts";
 import type { ConnectorConfig, ConnectorPlugin, PluginSetting } from "../../../src/services/http/connect-types.ts";
 import { API, request } from "../../lib/api.ts";
+import { changesIn, NOTHING_CHANGED } from "../../lib/changes.ts";
 import { useResource } from "../../lib/resource.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { Failure, Loaded } from "../../ui/failure.tsx";
@@ -78,7 +79,9 @@ export function EditConnector({ name, stored }: { name: string; stored: Config }
   const [isLoaded, setLoaded] = useState(false);
   const submit = async (values: FormValues): Promise<string> => {
     const config = { ...configIn(values, stored), name, [CLASS]: className };
-    await request("PUT", `${connectorPath(name)}/config`, { config, properties: values.properties });
+    const shown = { ...stored, name };
+    if (!values.properties?.trim() && !changesIn(config, shown) && !changesIn(shown, config)) return NOTHING_CHANGED;
+    await request("PUT", `${connectorPath(name)}/config`, { config, properties: values.properties, previous: stored });
     return `Saved connector ${name}`;
   };
   // Saving without the fields would remove every setting.

@@ -14,10 +14,11 @@ import type {
 } from "../../../src/services/mirror/types.ts";
 import { inConsoleTerms } from "../../lib/advice.ts";
 import { API, request } from "../../lib/api.ts";
+import { changesIn, NOTHING_CHANGED } from "../../lib/changes.ts";
 import { count, dateTime, plural, recordsAtMost, sum } from "../../lib/format.ts";
 import { refreshAll } from "../../lib/resource.ts";
 import { navigate } from "../../lib/router.ts";
-import { Confirm, Dialog, FormDialog, openDialog } from "../../ui/dialog.tsx";
+import { Confirm, Dialog, FormDialog, type Outcome, openDialog } from "../../ui/dialog.tsx";
 import { type FormValues, Input, TextArea } from "../../ui/fields.tsx";
 import { Notice } from "../../ui/layout.tsx";
 import { type Column, Table } from "../../ui/table.tsx";
@@ -68,10 +69,17 @@ function Differences({ differences }: { differences: readonly StateDifference[] 
   );
 }
 
+async function alter({ name, settings }: MirrorDescription, body: MirrorBody): Promise<Outcome> {
+  const changes = changesIn(body, { otherRegistry: false, failback: false, ...settings });
+  if (changes === null) return NOTHING_CHANGED;
+  const { warnings } = await request<MirrorDescription>("PATCH", mirrorPath(name), changes);
+  return warnings.length === 0 ? "Saved the mirror" : { caveat: ["Saved the mirror.", ...warnings].join(" ") };
+}
+
 export function MirrorForm({ mirror }: { mirror: MirrorDescription | null }): JSX.Element {
   const settings = mirror?.settings;
-  const submit = async (form: FormValues): Promise<string | null> => {
-    const throttle = form.throttle?.replace(/\/s *$/, "").trim();
+  const submit = async (form: FormValues): Promise<Outcome | null> => {
+    const throttle = form.throttle?.trim();
     // A failback takes the options that are left at their defaults from the mirror that was failed over.
     const given = <Value,>(value: Value, byDefault: Value): Value | undefined =>
       mirror === null && value === byDefault ? undefined : value;
@@ -84,7 +92,7 @@ export function MirrorForm({ mirror }: { mirror: MirrorDescription | null }): JS
       sourceConfig: form.sourceConfig?.trim() || undefined,
       throttle: given(throttle ? Number(plainValue("Throttle", "bytes", throttle)) : 0, 0),
     };
-    if (mirror !== null) return request("PATCH", mirrorPath(mirror.name), body).then(() => "Saved the mirror");
+    if (mirror !== null) return alter(mirror, body);
     const { name, warnings, differences } = await request<MirrorDescription>("POST", MIRRORS, {
       ...body,
       name: form.name,

@@ -38,6 +38,7 @@ function MirrorState({ mirror }: { mirror: MirrorDescription }): JSX.Element {
   if (mirror.state !== "running") return <State state={mirror.state} />;
   if (failed > 0) return <Badge tone="bad">{failed === topics.length ? "not copying" : "partly copying"}</Badge>;
   if (mirror.errors.length > 0) return <Badge tone="bad">failing</Badge>;
+  if (mirror.topics.length === 0) return <Badge tone="warn">no topics</Badge>;
   if (topics.some(({ state }) => state === "paused")) return <Badge tone="warn">topics paused</Badge>;
   return <State state={mirror.state} />;
 }
@@ -50,7 +51,7 @@ const currentLag = (topic: TopicDescription, unit: "lagRecords" | "lagSeconds"):
 function lagOf(mirror: MirrorDescription, unit: "lagRecords" | "lagSeconds"): number | null {
   const combine = unit === "lagSeconds" ? Math.max : (a: number, b: number) => a + b;
   const lags = readOnly(mirror).map((topic) => currentLag(topic, unit));
-  if (lags.length === 0 && mirror.errors.length > 0) return null;
+  if (lags.length === 0) return null;
   return lags.reduce((all, lag) => (all === null || lag === null ? null : combine(all, lag)), 0);
 }
 

@@ -74,6 +74,7 @@ export function PurgeDialog({
           max={partitions - 1}
           initial={partition}
           placeholder={values.extent === "offset" ? "" : "All"}
+          problem={values.extent === "offset" && !values.partition && "Name the partition of that offset."}
         />
         {values.extent === "time" && <Input label="Local time" name="time" type="datetime-local" required />}
         {values.extent === "offset" && (

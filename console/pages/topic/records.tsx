@@ -5,6 +5,7 @@ import { useContext, useState } from "preact/hooks";
 import type { StoredRecord, TopicSummary } from "../../../src/services/http/api-types.ts";
 import { bytes, timestamp } from "../../lib/format.ts";
 import { AllowedOnTopic, May } from "../../lib/permissions.tsx";
+import { isGuess } from "../../lib/record-fields.ts";
 import { changedUrl, navigate, setQuery, useQuery } from "../../lib/router.ts";
 import { openDialog } from "../../ui/dialog.tsx";
 import { Failure } from "../../ui/failure.tsx";
@@ -16,7 +17,7 @@ import { type Column, Table } from "../../ui/table.tsx";
 import type { Choice } from "./collect.ts";
 import { Export } from "./export.tsx";
 import { RecordDrawer } from "./record.tsx";
-import { isWithheld, MaskMark, positionOf, preview, TransactionMark } from "./record-cells.tsx";
+import { FormatMark, isWithheld, MaskMark, positionOf, preview, TransactionMark } from "./record-cells.tsx";
 import { formParameters, RecordFilters } from "./record-filters.tsx";
 import { type RecordQuery, recordQueryOf } from "./record-query.ts";
 import { Import, SendRecords } from "./replay.tsx";
@@ -72,6 +73,7 @@ export function RecordBrowser({ topic, isStale = false }: { topic: TopicSummary;
         {found.error !== null && <Failure error={found.error} staleMs={rows.length > 0 ? found.timeMs : undefined} />}
         {found.summary !== null && <SearchProblems summary={found.summary} />}
         <Table
+          key={found.searchCount}
           rows={rows}
           columns={[offsetColumn(selection), ...columnsWith(fields)]}
           keyOf={positionOf}
@@ -193,6 +195,7 @@ const markColumn: Column<StoredRecord> = {
     <>
       <TransactionMark record={record} />
       <MaskMark record={record} />
+      {record.valueDecoded && isGuess(record.valueDecoded) && <FormatMark decoded={record.valueDecoded} />}
     </>
   ),
 };

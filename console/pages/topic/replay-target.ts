@@ -4,7 +4,9 @@ import { formerPartition, type Replayed, replayed } from "../../../src/services/
 import { chunksOf } from "../../../src/services/replay/replay.ts";
 import type { DecodedField, ReplayTarget } from "../../../src/services/replay/target.ts";
 import { ApiError, hasCode, request, topicPath } from "../../lib/api.ts";
+import { mayOnTopic } from "../../lib/permissions.tsx";
 import { produce } from "../../lib/produce.ts";
+import { visibleSettings } from "../../lib/retention.ts";
 import { recordAt, search } from "../../lib/search.ts";
 import type { Work } from "./collect.ts";
 import { scannedText } from "./search-status.tsx";
@@ -19,22 +21,19 @@ export function replayTarget(topic: TopicSummary, work: Work, purpose: "import" 
     partitions,
     ...work,
     async search(query, signal, onRecord) {
-      try {
-        const { stopped } = await search(
-          name,
-          { ...query },
-          {
-            signal,
-            onRecord,
-            onProgress: (progress) => work.setStatus(`Looking for the keys in ${name}: ${scannedText(progress)}`),
-          },
-        );
-        return stopped === "end";
-      } catch (failure) {
-        if (hasCode(failure as Error, "TOPIC_AUTHORIZATION_FAILED")) return false;
-        throw failure;
-      }
+      if (!(await mayOnTopic("READ", name))) return false;
+      const { stopped } = await search(
+        name,
+        { ...query },
+        {
+          signal,
+          onRecord,
+          onProgress: (progress) => work.setStatus(`Looking for the keys in ${name}: ${scannedText(progress)}`),
+        },
+      );
+      return stopped === "end";
     },
+    cleanupPolicy: async () => (await visibleSettings(name))?.["cleanup.policy"] ?? null,
     async recordAt(source, partition, offset) {
       const found = await recordAt(source, partition, offset, { format: "base64" }, { signal: work.signal }).catch(
         (failure: Error) => (hasCode(failure, "UNKNOWN_TOPIC_OR_PARTITION") ? null : Promise.reject(failure)),

@@ -5,9 +5,9 @@ import { useRef } from "preact/hooks";
 import type { TopicSummary } from "../../../src/services/http/api-types.ts";
 import { parseRecordFile, type Replayed, replayed } from "../../../src/services/replay/record-file.ts";
 import { expiringCount, newTally, replay, tallyText } from "../../../src/services/replay/replay.ts";
-import { hasCode, request, topicPath } from "../../lib/api.ts";
+import { request, topicPath } from "../../lib/api.ts";
 import { count, plural } from "../../lib/format.ts";
-import { settingsAt } from "../../lib/retention.ts";
+import { visibleSettings } from "../../lib/retention.ts";
 import { Confirm, FormDialog, openDialog } from "../../ui/dialog.tsx";
 import { type FormValues, Input, optionalNumber } from "../../ui/fields.tsx";
 import { UnmaskedCopyWarning } from "./access.tsx";
@@ -121,9 +121,7 @@ async function start(job: Job, work: Work): Promise<string | null> {
 }
 
 async function expiryOf(topic: string, records: readonly Replayed[]): Promise<string | null> {
-  const configs = await settingsAt(`${topicPath(topic)}/settings`).catch((failure: Error) =>
-    hasCode(failure, "TOPIC_AUTHORIZATION_FAILED") ? null : nothingSent(failure),
-  );
+  const configs = await visibleSettings(topic).catch(nothingSent);
   if (configs === null) return `You may not see the retention of ${topic}, which may delete these records at once.`;
   const expiring = expiringCount(records, configs, Date.now());
   if (expiring === 0) return null;

@@ -28,7 +28,7 @@ export function SearchStatus({ query, found, isLive, isStale }: StatusProps & { 
   const { records, progress, summary, isRunning, error, timeMs } = found;
   const isStopped = !isRunning && summary === null && error === null;
   const parts = [
-    isLive && (isStale ? "Waiting for the node" : "Following the topic"),
+    isLive && (isStale ? "Waiting for the node" : found.isTailing ? "Following the topic" : "Not connected"),
     progress !== null && `${plural(records.length, "record")}, ${query.isNewestFirst ? "newest" : "oldest"} first`,
     progress !== null &&
       (query.isFiltered || isStopped) &&

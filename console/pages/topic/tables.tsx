@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import type { ConnectorList, ConnectorSummary, ConnectorTable } from "../../../src/services/http/connect-types.ts";
 import { count, dateTime, seconds } from "../../lib/format.ts";
+import { useAllows } from "../../lib/permissions.tsx";
 import { useResource } from "../../lib/resource.ts";
 import { Badge, Card } from "../../ui/layout.tsx";
 import { type Column, Table } from "../../ui/table.tsx";
@@ -29,7 +30,7 @@ const columns: Column<Row>[] = [
 ];
 
 export function TopicTables({ topic }: { topic: string }): JSX.Element | null {
-  const { data, error } = useResource<ConnectorList>(CONNECTORS, POLL_MS);
+  const { data, error } = useResource<ConnectorList>(useAllows()("DESCRIBE") ? CONNECTORS : null, POLL_MS);
   const rows = (error === null ? (data?.connectors ?? []) : []).flatMap((connector) =>
     connector.tables.filter((each) => each.topic === topic).map((each) => ({ ...each, connector })),
   );

@@ -16,6 +16,7 @@ import type { RecordQuery } from "./record-query.ts";
 /** A row shows only the start of a record, so large records cost no more than small ones. */
 const PREVIEW_BYTES = 256;
 const QUICK_MS = 3000;
+const RECONNECT_MS = 3000;
 const RENDER_INTERVAL_MS = 200;
 /** A cursor grows with the number of partitions. Beyond this it may not fit a URL, and the tail starts at the end. */
 const CURSOR_LENGTH_MAX = 8000;
@@ -29,6 +30,8 @@ export interface Found {
   /** Up to which the records are current. */
   readonly timeMs?: number;
   readonly isRunning: boolean;
+  /** The live tail is connected. */
+  readonly isTailing?: boolean;
   readonly error: Error | null;
 }
 
@@ -42,7 +45,7 @@ export function useRecords(
   query: RecordQuery,
   isLive: boolean,
   truncate: number = PREVIEW_BYTES,
-): Found & { stop(): void } {
+): Found & { stop(): void; readonly searchCount: number } {
   const [state, setState] = useState(starting);
   const { topic, filters, start, limit, isFiltered } = query;
   const preview = { format: "base64", truncate };
@@ -52,7 +55,9 @@ export function useRecords(
   const changes = useStore(generation);
   const [wasQuick, followed] = [useRef(false), useRef(changes)];
   if (!isFiltered || wasQuick.current) followed.current = changes;
-  const version = `${followed.current} ${useStore(repeats)} ${url}`;
+  const searchCount = useStore(repeats);
+  const [reconnects, setReconnects] = useState(0);
+  const version = `${followed.current} ${searchCount} ${reconnects} ${url}`;
   const shown = useRef("");
   const stop = useRef(() => {});
   // A layout effect, so that the records of the last query are never shown under the next one.
@@ -76,12 +81,17 @@ export function useRecords(
       change({ ...changed, isRunning: false });
       render();
     };
+    // The browser reconnects only a tail that it has opened, and not after a proxy or a starting node has refused it.
+    let reconnectTimer = 0;
+    const reconnect = (): void => {
+      reconnectTimer = setTimeout(() => setReconnects(reconnects + 1), RECONNECT_MS);
+    };
     const follow = (origin: string): void => {
       const cursor = origin.length > CURSOR_LENGTH_MAX ? null : origin;
       const path = withQuery(`${topicPath(topic)}/records`, { ...filters, ...preview, cursor, decode: true });
       const onRecords = (added: StoredRecord[]): void =>
         change({ records: [...added.reverse(), ...found.records].slice(0, limit), timeMs: Date.now() });
-      tail(path, limit, { onRecords, onError: (error) => change({ error }) }, view.signal);
+      tail(path, limit, { onRecords, onChange: change, onRefused: reconnect }, view.signal);
     };
     const onProgress = (progress: Progress): void => {
       if (isLive && found.progress === null) follow(progress.origin);
@@ -93,7 +103,11 @@ export function useRecords(
         wasQuick.current = Date.now() - startMs < QUICK_MS;
         end({ summary, progress: summary });
       },
-      (error) => end(scan.signal.aborted ? {} : { error }),
+      (error) => {
+        end(scan.signal.aborted ? {} : { error });
+        const isRejected = error instanceof ApiError && error.status !== null && error.status < 500;
+        if (isLive && found.progress === null && !scan.signal.aborted && !isRejected) reconnect();
+      },
     );
     stop.current = () => scan.abort();
     const timer = setInterval(render, RENDER_INTERVAL_MS);
@@ -101,15 +115,18 @@ export function useRecords(
       view.abort();
       scan.abort();
       clearInterval(timer);
+      clearTimeout(reconnectTimer);
     };
   }, [version, isLive]);
-  return { ...state, stop: () => stop.current() };
+  return { ...state, searchCount, stop: () => stop.current() };
 }
 
 interface TailEvents {
   /** The oldest first. */
   onRecords(added: StoredRecord[]): void;
-  onError(error: Error | null): void;
+  onChange(changed: Pick<Found, "error" | "isTailing">): void;
+  /** The browser has given up. */
+  onRefused(): void;
 }
 
 /** The browser reconnects by itself and resumes after the last event. */
@@ -119,21 +136,22 @@ function tail(url: string, limit: number, events: TailEvents, signal: AbortSigna
   source.onmessage = ({ data }) => {
     if (pending.push(data) > 2 * limit) pending = pending.slice(-limit);
   };
-  source.onopen = () => events.onError(null);
+  source.onopen = () => events.onChange({ error: null, isTailing: true });
   source.onerror = () => {
     const isClosed = source.readyState === EventSource.CLOSED;
-    events.onError(new Error(isClosed ? "The node refused the live tail." : "The live tail is reconnecting."));
+    const error = new Error(isClosed ? "The node refused the live tail." : "The live tail is reconnecting.");
+    events.onChange({ error, isTailing: false });
+    if (isClosed) events.onRefused();
   };
   source.addEventListener("deleted", ({ data }) => {
     const { partition, records }: DeletedRecords = JSON.parse(data);
-    events.onError(
-      new Error(`The live tail has missed ${plural(records, "deleted record")} of partition ${partition}.`),
-    );
+    const error = new Error(`The live tail has missed ${plural(records, "deleted record")} of partition ${partition}.`);
+    events.onChange({ error });
   });
   source.addEventListener("failure", ({ data }) => {
     const { error, message }: ErrorBody = JSON.parse(data);
     source.close();
-    events.onError(new ApiError(error, message));
+    events.onChange({ error: new ApiError(error, message), isTailing: false });
   });
   const timer = setInterval(() => {
     if (pending.length > 0) events.onRecords(pending.splice(0).map((text) => JSON.parse(text)));

@@ -25,7 +25,7 @@ export function isInternalTopic(name: string): boolean {
   return name === CONSUMER_OFFSETS || name === TRANSACTION_STATE || name === SHARE_GROUP_STATE;
 }
 
-/** Also those that Metadata does not flag as internal, for lists that people read. */
+/** Also those that Metadata does not flag as internal. */
 export function isListedAsInternal(name: string): boolean {
   return isInternalTopic(name) || name === MIRROR_STATE || name === REMOTE_LOG_METADATA;
 }

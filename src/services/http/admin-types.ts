@@ -291,7 +291,7 @@ export interface AdminRoutes {
   "GET /api/v1/quotas": { query: PageQuery; response: Page<Quota> };
   "PATCH /api/v1/quotas": { body: QuotaChange; response: null };
   "GET /api/v1/clients": {
-    query: PageQuery & SortQuery<ClientSortKey> & { readonly broker?: number };
+    query: PageQuery & SortQuery<ClientSortKey> & { readonly broker?: number; readonly internal?: boolean };
     response: Page<ConnectedClient>;
   };
   "GET /api/v1/acls/check": { query: AccessQuestion; response: Access };

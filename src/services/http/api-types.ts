@@ -72,6 +72,8 @@ export interface BrokerInfo {
   /** Without a metadata quorum, a broker that is down is never fenced. */
   readonly state: NodeStatus["state"];
   readonly downSinceMs: number | null;
+  /** `cordoned`: it gets no new replicas. `drained`: it has none either. */
+  readonly cordon: "cordoned" | "drained" | null;
   /** Of the topics that the caller may describe. */
   readonly leaders: number;
   readonly replicas: number;

@@ -93,7 +93,7 @@ export interface ConnectorConfig {
 export interface ConnectRoutes {
   "GET /api/v1/connectors/:connector/config": { response: ConnectorConfig };
   "PUT /api/v1/connectors/:connector/config": {
-    body: ConnectorConfig & { readonly properties?: string };
+    body: ConnectorConfig & { readonly properties?: string; readonly previous?: ConnectorConfig["config"] };
     response: null;
   };
   "DELETE /api/v1/connectors/:connector": { response: null };

@@ -25,7 +25,14 @@ test("whatever ends a replay, its tally says what the topic has, and the order h
       if (fault === "partly") return chunk.map((_, at) => (at < count >> 1 ? null : new Error("Timed out.")));
       return chunk.map((_, at) => (at < count ? null : "Too large."));
     };
-    const target = { name: "t", partitions: 1, signal: cancel.signal, setStatus() {}, produce };
+    const target = {
+      name: "t",
+      partitions: 1,
+      signal: cancel.signal,
+      setStatus() {},
+      produce,
+      cleanupPolicy: async () => "delete",
+    };
     const failure = await replay(target, records, options, tally).catch((cause) => cause);
     const wanted = records.filter(({ isCommitted }) => isCommitted).map(({ value }) => value);
     expect(stored).toEqual(failure === undefined ? wanted : wanted.slice(0, stored.length));

@@ -72,6 +72,11 @@ export async function replay(
       ({ records, subjects: tally.subjects, unchecked: tally.unchecked } = outcome);
     }
     records = await withJobs(target, records, options.isFromFile === true);
+    const keyless = records.findIndex(({ key }) => key === null);
+    if (keyless >= 0 && (await target.cleanupPolicy())?.includes("compact")) {
+      const number = count(storedBefore + keyless + 1);
+      throw new Error(`Record ${number} has no key, which the compacted topic ${target.name} requires.`);
+    }
     for (const chunk of chunksOf(await outgoing(target, records, options, tally))) {
       if (target.signal.aborted) throw new ReplayCancelled("The replay was cancelled.");
       target.setStatus(`Produced ${count(tally.stored)}${ofTotal}`);

@@ -30,6 +30,8 @@ export interface ReplayTarget {
   setStatus(text: string): void;
   /** Resolves with whether it has examined every record: false also if the user may not read the topic. */
   search(query: SearchQuery, signal: AbortSignal, onRecord: (record: FoundKey) => void): Promise<boolean>;
+  /** Null if the user may not see it. */
+  cleanupPolicy(): Promise<string | null>;
   /** A record of any topic of the cluster; null if there is none at that offset, or no such topic. */
   recordAt(topic: string, partition: number, offset: number): Promise<Replayed | null>;
   /** Null if none is known. */

@@ -119,6 +119,16 @@ test("the brokers resolve a password's placeholder, store only that, and follow 
   expect((await mirror("delete", "kept")).exitCode).toBe(0);
 });
 
+test("a pattern that matches nothing is a finding, and a file's name in pasted properties is refused", async () => {
+  const text = sourceConfig(loginOf("reader"));
+  const pasted = await call("POST /mirrors", { name: "empty", topics: "order", sourceConfig: text });
+  expect([pasted.status, pasted.body.message]).toEqual([400, expect.stringContaining("Paste the certificate")]);
+  await mirror("create", "empty", "--topics", "order", "--source-config", file("empty", text));
+  const status = () => runCommand("status", ["--json", "--bootstrap-server", addressOf(target, 1)]);
+  await until(async () => (await status()).stdout.includes('"mirror-empty"'));
+  expect((await mirror("delete", "empty")).exitCode).toBe(0);
+});
+
 test("from create to delete", async () => {
   const created = await mirror(
     "create",

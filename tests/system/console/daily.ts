@@ -20,6 +20,8 @@ export function dailyFlows(siteOf, options) {
 
       await link(page, "Settings").click();
       await button(page, "Edit retention.bytes").click();
+      await field(page, "Value").fill("");
+      await sees(dialog(page), "Enter a value.");
       await field(page, "Value").fill("10 GB");
       await sees(dialog(page), "Stored as 10000000000 (9.31 GiB)");
       await submit(page, "Save");
@@ -34,6 +36,7 @@ export function dailyFlows(siteOf, options) {
       await field(dialog(page), "Delete").selectOption("offset");
       await field(page, "Type the topic's name to confirm").fill("daily-b");
       expect(await button(dialog(page), "Purge").isDisabled()).toBe(true);
+      await sees(dialog(page), "Name the partition of that offset.");
       await field(dialog(page), "Partition").fill("0");
       await field(page, "First offset to keep").fill("4");
       await sees(dialog(page), "This deletes up to 4 records");
@@ -66,34 +69,52 @@ export function dailyFlows(siteOf, options) {
   test("a user gets a password, a quota and an answer about its access, and its name stays text", () =>
     open("/users", async (page) => {
       await button(page, "Create user").click();
-      await field(page, "Name").fill(markup);
       await field(dialog(page), "Password").fill("secret");
+      for (const [name, message] of [
+        ["  ", "Give the user's name."],
+        [markup, "Give one user name"],
+      ]) {
+        await field(page, "Name").fill(name);
+        await button(dialog(page), "Create").click();
+        await sees(dialog(page), message);
+      }
+      await field(page, "Name").fill("zoe");
       await submit(page, "Create");
-      await button(rows(page, markup), "Delete").click();
-      await sees(dialog(page), markup);
-      await hasNoMarkup(page);
+      await button(rows(page, "zoe"), "Delete").click();
       await submit(page, "Delete user");
-      await counts(rows(page, markup), 0);
+      await counts(rows(page, "zoe"), 0);
 
       await link(page.locator("nav"), "Quotas").click();
       await button(page, "Set quota").click();
       await field(page, "User").fill(markup);
+      for (const [limit, message] of [
+        ["50%", "must be a number of bytes"],
+        ["10 Mb/s", "bits or bytes"],
+      ]) {
+        await field(page, "Produce").fill(limit);
+        await button(dialog(page), "Save").click();
+        await sees(dialog(page), message);
+      }
       await field(page, "Produce").fill("2 MiB/s");
       await submit(page, "Save");
       await rows(page, markup).filter({ hasText: "Produce 2 MiB/s" }).waitFor();
       await hasNoMarkup(page);
+      await button(rows(page, markup), "Edit").click();
+      await submit(page, "Save");
+      await sees(page, "Nothing was changed");
       await button(rows(page, markup), "Delete").click();
       await submit(page, "Delete quota");
       await sees(page, "No quotas yet");
 
       await link(page, "ACLs").click();
-      await field(page, "May user").fill("alice");
+      await field(page, "May user").fill("user:alice ");
       await field(page, "Named").fill("shared");
       await button(page, "Check").click();
       await sees(region(page, "Check access"), /^Yes.*An ACL allows read for User:alice on topic shared/);
+      await field(page, "On").selectOption("GROUP");
       await field(page, "Named").fill(markup);
       await button(page, "Check").click();
-      await sees(region(page, "Check access"), `No, User:alice may not read topic ${markup}.`);
+      await sees(region(page, "Check access"), `No, User:alice may not read group ${markup}.`);
       await hasNoMarkup(page);
     }));
 

@@ -257,6 +257,15 @@ async function targetOf(
         throw failure;
       }
     },
+    async cleanupPolicy() {
+      try {
+        const entries = (await describeConfigs(client, "topic", [name])).get(name) ?? [];
+        return entries.find((entry) => entry.name === "cleanup.policy")?.value ?? null;
+      } catch (failure) {
+        if (failure instanceof KafkaError && failure.error === "TOPIC_AUTHORIZATION_FAILED") return null;
+        throw failure;
+      }
+    },
     async recordAt(topic, partition, offset) {
       if (partition >= ((await findTopic(client, topic))?.partitions.length ?? 0)) return null;
       const query = { partition, offset, limit: 1, format: "base64", isolation: "read_uncommitted" } as const;

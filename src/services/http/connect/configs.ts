@@ -1,4 +1,5 @@
 /** The settings of connectors and their plugins, without secrets. Apache's workers send those in clear. */
+import { firstNames } from "../../../../base/text.ts";
 import { HIDDEN, hideInline, isSecretName } from "../../../common/config/redaction.ts";
 import { badRequest, HttpError } from "../../../common/http/errors.ts";
 import type { PluginSetting } from "../connect-types.ts";
@@ -54,6 +55,15 @@ export function merged(config: Config, properties: Config, stored: Config = {}):
   });
   if (conflicts.length > 0) throw badRequest(`There are two different values for ${conflicts.join(", ")}. Remove one.`);
   return { ...config, ...properties };
+}
+
+/** `shown` is what `shownConfig` returned when the caller began to edit. @throws HttpError */
+export async function requireUnchanged(workers: Workers, path: string, shown: Config): Promise<void> {
+  const now = await shownConfig(workers, path);
+  const changed = Object.keys({ ...shown, ...now }).filter((name) => shown[name] !== now[name]);
+  if (changed.length === 0) return;
+  const message = `The connector was changed elsewhere, in ${firstNames(changed)}. Nothing was saved. Edit it again.`;
+  throw new HttpError(409, "INVALID_UPDATE_VERSION", message);
 }
 
 /**

@@ -8,7 +8,8 @@ import type {
   ReplicaState,
 } from "../../../../protocol/generated/describe-quorum.ts";
 import { describeQuorum } from "../../../broker/apis/55-describe-quorum.ts";
-import type { TopicImage } from "../../../broker/metadata/image.ts";
+import { hasUncordonedDirectory } from "../../../broker/metadata/controller/state.ts";
+import type { BrokerRegistration, TopicImage } from "../../../broker/metadata/image.ts";
 import { CLUSTER_METADATA } from "../../../broker/metadata/topic-names.ts";
 import { checked, orElse } from "../../../common/http/errors.ts";
 import { within } from "../../status/node/slow-check.ts";
@@ -111,14 +112,24 @@ function* brokersOf(
   }
   const visible = session.may("DESCRIBE", "CLUSTER") ? reports : [];
   return [...session.image.brokers.values()]
-    .map(({ id, endpoints, rack, fenced }) => {
+    .map((broker) => {
+      const { id, endpoints, rack, fenced } = broker;
       const { host = "", port = -1 } = endpoints.get(session.caller.listener) ?? {};
-      const eventLoop = visible.find(({ broker }) => broker === id)?.eventLoop ?? null;
+      const eventLoop = visible.find((report) => report.broker === id)?.eventLoop ?? null;
       const { state = fenced ? "fenced" : "up", downSinceMs = null } = nodes.find((node) => node.id === id) ?? {};
       const load = { leaders: led.get(id) ?? 0, replicas: hosted.get(id) ?? 0, eventLoop };
-      return { id, host, port, rack, fenced, state, downSinceMs, ...load };
+      return { id, host, port, rack, fenced, state, downSinceMs, cordon: cordonOf(session, broker), ...load };
     })
     .sort((a, b) => a.id - b.id);
+}
+
+/** The caller may not see all topics that the broker has. */
+function cordonOf({ image }: Session, broker: BrokerRegistration): BrokerInfo["cordon"] {
+  if (hasUncordonedDirectory(broker)) return null;
+  for (const { partitions } of image.topicsByName.values()) {
+    for (const { replicas } of partitions.values()) if (replicas.includes(broker.id)) return "cordoned";
+  }
+  return "drained";
 }
 
 type Report = Pick<History, "leaderless" | "eventLoop"> & { readonly broker: number };

@@ -123,15 +123,19 @@ function configRoutes(
     },
   );
 
+  const config = { type: "object", additionalProperties: text };
   const replace = {
-    summary: "Replace a connector's config",
-    body: object({ config: { type: "object", additionalProperties: text }, properties: text }, ["config"]),
+    summary: "Replace a connector's config; 409 if it is no longer the `previous` one",
+    body: object({ config, properties: text, previous: config }, ["config"]),
     authorize,
     status: 204,
   } as const;
   route(app, "PUT /api/v1/connectors/:connector/config", replace, async ({ name, body }) => {
     const properties = settingsIn(body.properties ?? "");
-    await (await configs()).replaceConfig(await workers(), `${pathOf(name)}/config`, body.config, properties);
+    const { replaceConfig, requireUnchanged } = await configs();
+    const path = `${pathOf(name)}/config`;
+    if (body.previous !== undefined) await requireUnchanged(await workers(), path, body.previous);
+    await replaceConfig(await workers(), path, body.config, properties);
     return null;
   });
 

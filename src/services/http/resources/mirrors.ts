@@ -49,11 +49,23 @@ async function run<Command extends MirrorCommand>(
 function changesOf({ sourceConfig, ...rest }: MirrorBody): MirrorChanges {
   if (sourceConfig === undefined) return rest;
   if (rest.source !== undefined) throw badRequest("Give either source or sourceConfig, not both.");
+  const properties = propertiesIn(sourceConfig);
+  const file = Object.keys(pastedForms).find((name) => properties[name]);
+  if (file !== undefined) throw badRequest(`${file} names a file, which a broker does not read. ${pastedForms[file]}`);
+  return { ...rest, source: { properties } };
+}
+
+const pastedForms: Readonly<Record<string, string>> = {
+  "ssl.truststore.location":
+    "Paste the certificate instead: ssl.truststore.type=PEM, and its PEM text on one line as ssl.truststore.certificates.",
+  "ssl.keystore.location":
+    "Paste the certificate and its key instead: ssl.keystore.type=PEM, and their PEM texts, each on one line, " +
+    "as ssl.keystore.certificate.chain and ssl.keystore.key.",
+};
+
+function propertiesIn(sourceConfig: string): Record<string, string> {
   try {
-    return {
-      ...rest,
-      source: { properties: Object.fromEntries(parsePropertiesFile(Buffer.from(sourceConfig)).settings) },
-    };
+    return Object.fromEntries(parsePropertiesFile(Buffer.from(sourceConfig)).settings);
   } catch (cause) {
     throw cause instanceof ConfigError ? badRequest(`sourceConfig: ${cause.message}`) : cause;
   }

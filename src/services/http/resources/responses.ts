@@ -58,6 +58,7 @@ const broker = object<Api.BrokerInfo>({
   downSinceMs: nullable(number),
   leaders: integer,
   replicas: integer,
+  cordon: nullable(oneOf("cordoned", "drained")),
   eventLoop: nullable(eventLoop),
 });
 

@@ -10,7 +10,7 @@ import { deleteTopics } from "../../../broker/apis/20-delete-topics.ts";
 import { createPartitions } from "../../../broker/apis/37-create-partitions.ts";
 import { RECORDS_PER_OPERATION_MAX } from "../../../broker/metadata/controller/state.ts";
 import type { PartitionRegistration, TopicImage } from "../../../broker/metadata/image.ts";
-import { isListedAsInternal } from "../../../broker/metadata/topic-names.ts";
+import { isStateTopic } from "../../../broker/metadata/state-topics.ts";
 import { checked, checkedFor } from "../../../common/http/errors.ts";
 import { limits } from "../../../common/http/limits.ts";
 import type { TopicSortKey } from "../admin-types.ts";
@@ -46,7 +46,9 @@ const newTopic = object(
 export const topics: Resource = async (app, { history }) => {
   const list = { summary: "List topics", query: { ...sortQuery(sortKeys), internal: flag } };
   route(app, "GET /api/v1/topics", list, async ({ session, query }) => {
-    const all = (await visibleTopics(session)).filter(({ name }) => query.internal || !isListedAsInternal(name));
+    const all = (await visibleTopics(session)).filter(
+      ({ name }) => query.internal || !isStateTopic(session.image, name),
+    );
     const activityOf = await topicActivity(session, history, null);
     const valueAt = (topic: TopicImage, key: TopicSortKey): string | number | null => {
       if (key === "name") return topic.name;
@@ -82,7 +84,7 @@ export const topics: Resource = async (app, { history }) => {
         ...noActivity,
         name,
         id: created.topicId,
-        internal: isListedAsInternal(name),
+        internal: isStateTopic(session.image, name),
         unhealthyPartitions: 0,
         records: 0,
         partitions: stored?.partitions.size ?? Math.max(created.numPartitions, numPartitions),
@@ -209,7 +211,7 @@ async function summarize(
       ...readOnlyOf(session, topic.name),
       name: topic.name,
       id: topic.id,
-      internal: isListedAsInternal(topic.name),
+      internal: isStateTopic(session.image, topic.name),
       partitions: topic.partitions.size,
       replicationFactor: replicationFactorOf(topic),
       unhealthyPartitions: unhealthy.length,

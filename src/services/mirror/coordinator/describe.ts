@@ -1,10 +1,12 @@
 /** Combines a mirror's rows, its leaders' reports and the coordinator's own view of the source. */
 
+import { firstNames } from "../../../../base/text.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
 import { isStopped } from "../controller.ts";
 import type { PartitionStatus } from "../leader/requests.ts";
 import { type Missed, NONE_MISSED } from "../state.ts";
 import type { MirrorDescription, Pause, SwitchDescription, TopicDescription } from "../types.ts";
+import { patternOf } from "../validate.ts";
 import type { Mirror, Survey } from "./mirror.ts";
 import { rewindProblem } from "./rewinds.ts";
 
@@ -133,6 +135,19 @@ function switchWarnings({ name, switchCount, row: { demotedMs, switchStep, state
     : [];
 }
 
+/** A copy cannot be left half followed, so a narrower pattern only keeps new topics out. */
+function unmatchedWarnings({ name, row: { settings } }: Mirror, topics: Iterable<TopicDescription>): string[] {
+  const pattern = patternOf(settings.topics);
+  const copied = [...topics].filter(({ topic, state }) => state === "copying" && !pattern.matches(topic));
+  if (copied.length === 0) return [];
+  const names = firstNames(copied.map(({ topic }) => topic));
+  return [
+    `These topics no longer match, but are still copied: ${names}. ` +
+      `Stop that with odradek mirror pause ${name} --topics, ` +
+      `or make the copies writable with odradek mirror failover ${name} --topics.`,
+  ];
+}
+
 export function describe(mirror: Mirror, survey: Survey): MirrorDescription {
   const { name, context } = mirror;
   const { state, sourceClusterId, bootstrapServers, settings, lostHistory } = mirror.row;
@@ -158,7 +173,12 @@ export function describe(mirror: Mirror, survey: Survey): MirrorDescription {
     bootstrapServers,
     settings,
     errors: [...mirror.errors.values()],
-    warnings: [...switchWarnings(mirror), rewindProblem(mirror) ?? [], ...mirror.warnings.values()].flat(),
+    warnings: [
+      ...switchWarnings(mirror),
+      ...unmatchedWarnings(mirror, topics.values()),
+      rewindProblem(mirror) ?? [],
+      ...mirror.warnings.values(),
+    ].flat(),
     topics: [...topics.values()].sort((a, b) => (a.topic < b.topic ? -1 : 1)),
   };
 }

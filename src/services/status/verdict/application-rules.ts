@@ -172,10 +172,9 @@ function connectorFindings(units: readonly ConnectUnit[], nowMs: number): Findin
   if (own === undefined || own.state === "PAUSED" || own.state === "STOPPED") return [];
   const subject = own.connector;
   const name = `Connector ${quoted(subject)}`;
-  const command = (action: string): string =>
-    `\`odradek connectors ${action} ${isTypable(subject) ? shellWord(subject) : "NAME"}\``;
+  const word = isTypable(subject) ? shellWord(subject) : "NAME";
   const details = ({ worker }: ConnectUnit): string =>
-    `${command("show")} on the machine of worker ${quoted(worker)} prints the cause.`;
+    `\`odradek connectors show ${word}\` on the machine of worker ${quoted(worker)} prints the cause.`;
   const findings: Finding[] = [];
   const failed = units.filter(({ state }) => state === "FAILED");
   const stalled = units.find(
@@ -194,7 +193,7 @@ function connectorFindings(units: readonly ConnectUnit[], nowMs: number): Findin
       subject,
       message: `${name} has ${failed.includes(own) ? "failed" : counted(failed.length, "failed task")}.`,
       effect: "What has failed copies nothing, and does not restart by itself.",
-      fix: `${details(failed[0])} Remove the cause, and run ${command("restart")} there.`,
+      fix: `${details(failed[0])} Remove the cause, and run \`odradek connectors restart ${word}\` there.`,
     });
   } else if (stalled !== undefined) {
     const message = `${name} makes no progress in task ${stalled.task}.`;

@@ -338,6 +338,8 @@ const copies = {
     text: "A mirror does not copy a topic, or cannot follow its source." },
   "mirror-paused": { severity: "risk", procedure: "mirroring.md#pauses",
     text: "An operator has paused a mirror." },
+  "mirror-empty": { severity: "risk", procedure: "mirroring.md#monitoring",
+    text: "A mirror's pattern matches no topic." },
   "mirror-schemas": { severity: "risk", procedure: "mirroring.md#schemas",
     text: "The registry lacks schema ids of a mirrored topic." },
   "mirror-lagging": { severity: "risk", procedure: "mirroring.md#monitoring",

@@ -21,7 +21,10 @@ function troubleOf({ state, pause, error, lagSeconds }: TopicDescription): "fail
   return state === "copying" && (lagSeconds ?? 0) > LAG_SECONDS_MAX ? "lagging" : "none";
 }
 
-function findingsOf(facts: StatusFacts, { name, topics, errors, bootstrapServers }: MirrorDescription): Finding[] {
+function findingsOf(
+  facts: StatusFacts,
+  { name, topics, errors, bootstrapServers, state }: MirrorDescription,
+): Finding[] {
   const visible = topics.filter(({ topic }) => facts.mayDescribe("TOPIC", topic));
   const { failed, paused, lagging } = Object.groupBy(visible, troubleOf);
   const about = (same: readonly TopicDescription[], verb: string, suffix = ".") => {
@@ -44,6 +47,13 @@ function findingsOf(facts: StatusFacts, { name, topics, errors, bootstrapServers
     const cause = seesAllTopics(facts) && visible.length === topics.length ? `: ${sentence(errors[0] ?? "")}` : ".";
     const message = `Mirror ${name} cannot follow its source${cause}`;
     findings.push({ code: "mirror-failed", message, effect: FALLS_BEHIND, fix });
+  } else if (topics.length === 0 && state === "running") {
+    findings.push({
+      code: "mirror-empty",
+      message: `Mirror ${name} copies nothing: its pattern matches no topic that it may describe at the source.`,
+      effect: "A failover would have no topics.",
+      fix: `A pattern must match a whole name. Correct it with \`${commandLine(facts, `mirror alter ${name} --topics PATTERN`)}\`.`,
+    });
   }
   if (paused !== undefined) {
     const commands = [commandLine(facts, `mirror resume ${name}`)];
