@@ -29,8 +29,8 @@ test.each([
   "mirror/coordinator/topics.ts",
   "status/verdict/application-rules.ts",
 ])("the console shows the advice of %s without flags and REST calls", (file) => {
-  const advice =
-    /--(force|truncate|failback|plain|consistent|topics|groups)|force=true|odradek (mirror|balance|brokers|connectors) |`(GET|POST) /;
+  const flags = /--(force|truncate|failback|plain|consistent|topics|groups)|force=true/;
+  const advice = new RegExp(`${flags.source}|odradek (mirror|balance|brokers|connectors) |\`(GET|POST) `);
   const lines = adviceIn(file, advice);
   expect(lines).not.toEqual([]);
   expect(lines.map(inConsoleTerms).filter((line) => advice.test(line))).toEqual([]);

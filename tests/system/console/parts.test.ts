@@ -126,11 +126,15 @@ inBrowser("with sign-in", () => {
       }
       expect(denied).toEqual([]);
       await button(page, "Sign out").click();
+      await submit(page, "Sign out");
       await until(async () => (await page.request.get("/api/v1/topics")).status() === 401);
     });
     // The events of one node are in order, so this one comes after any of alice's.
     await call("POST /topics", { name: "marker" });
-    const events = () => site.values("__odradek_audit");
+    const events = async () =>
+      (await call("GET /topics/__odradek_audit/records?from=earliest&limit=500")).body.records.map(
+        ({ value }) => value,
+      );
     const all = await until(events, { holds: (values) => values.some((each) => each.includes('"marker"')) });
     expect(all.filter((each) => each.includes('"denial"'))).toEqual([]);
   });
