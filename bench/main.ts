@@ -202,6 +202,7 @@ if (options.help) {
   console.log("npm run bench -- services [COMMIT] [--rounds N] [--rate RECORDS] [--warm-up SECONDS] [--write]");
   console.log("npm run bench -- idle [COMMIT] [--rounds N]");
   console.log("npm run bench -- instructions");
+  console.log("npm run bench -- interfaces [WORD…] [records=N] [package=FOLDER] [--rounds N]");
   console.log("npm run bench -- mirror");
   console.log("npm run bench -- distance [ROW]");
   console.log("npm run bench -- backup");
@@ -257,6 +258,10 @@ if (names[0] === "services") {
 }
 if (names[0] === "distance") {
   await (await import("./distance.ts")).runDistanceBench(names[1]);
+  process.exit(0);
+}
+if (names[0] === "interfaces") {
+  await (await import("./interfaces/main.ts")).runInterfacesBench(names.slice(1), Number(options.rounds));
   process.exit(0);
 }
 if (names[0] === "mirror") {

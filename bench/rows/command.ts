@@ -19,7 +19,7 @@ const root = join(import.meta.dir, "../..");
 const apacheFlags = ["-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"];
 
 /** The layout of an installed package: without package-lock.json the launcher runs the bundle. */
-function packageIn(directory: string): string {
+export function packageIn(directory: string): string {
   bundle();
   for (const name of ["bin", "dist", "package.json"])
     cpSync(join(root, name), join(directory, name), { recursive: true });

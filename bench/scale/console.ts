@@ -13,10 +13,10 @@ const TOPICS = 2_000;
 const GROUPS = 5_000;
 /** Only these have records and groups. */
 const READ_TOPICS = 100;
-const TOPICS_PER_REQUEST = 100;
+export const TOPICS_PER_REQUEST = 100;
 const REPEATS = 10;
 
-const pages = {
+export const pages = {
   "topics, by size": "topics?limit=50&sort=sizeBytes&order=desc",
   "a topic": "topics/topic-0",
   "a topic's consumers": "topics/topic-0/groups?limit=50",
@@ -28,7 +28,7 @@ const pages = {
   clients: "clients?limit=50",
 };
 
-async function createTopics(wire: Wire, first: number): Promise<void> {
+export async function createTopics(wire: Wire, first: number): Promise<void> {
   const topics = numbers(TOPICS_PER_REQUEST).map((n) => ({
     name: `topic-${first + n}`,
     numPartitions: PARTITIONS_OF_GROUP,
