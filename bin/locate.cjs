@@ -38,7 +38,7 @@ function locateBun() {
 /** Those of dist/client.js, which starts sooner because it has nothing else. launch.sh names their scripts too. */
 const CLIENT_COMMANDS = [
   ...["topics", "consumer-groups", "configs", "acls", "get-offsets", "console-consumer", "console-producer"],
-  ...["produce", "consume", "lag"],
+  ...["produce", "consume", "replay", "lag"],
 ];
 
 function bundleOf(command, env) {

@@ -42,7 +42,7 @@ export const command = tool({
       const lines = [...found];
       for (let at = 0; at < lines.length && schemas.hasNew(); at++)
         lines[at] = await schemas.withSchemas(lines[at] as string);
-      if (lines.length > 0) context.print(lines.map(withoutControls).join("\n"));
+      if (lines.length > 0) context.print(withoutC1Controls(lines.join("\n")));
       await context.io.flush();
       if (context.io.isTerminal.stderr) context.progress(progressText(search.progress));
     }
@@ -50,9 +50,16 @@ export const command = tool({
   },
 });
 
+const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+
+const withoutControls = (text: string): string => text.replace(/\p{Cc}/gu, escaped);
+
 /** JSON leaves the control characters from U+007F on as they are, and a terminal may act on them. */
-const withoutControls = (text: string): string =>
-  text.replace(/\p{Cc}/gu, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
+function withoutC1Controls(json: string): string {
+  // Both tests use vector instructions, and are many times as fast as the pattern.
+  const isPlain = Buffer.byteLength(json) === json.length && !json.includes("\x7f");
+  return isPlain ? json : json.replace(/[\x7f-\x9f]/g, escaped);
+}
 
 const counted = (count: number, one: string, many = `${one}s`): string =>
   `${count.toLocaleString("en")} ${count === 1 ? one : many}`;

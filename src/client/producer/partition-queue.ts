@@ -40,6 +40,9 @@ export interface QueueSettings {
   readonly isolatesRejections?: boolean;
 }
 
+/** The room that a partition's first batch starts with, unless batch.size is smaller. */
+const FIRST_BATCH_BYTES = 16 * 1024;
+
 const contentErrors: ReadonlySet<string> = new Set([
   "INVALID_RECORD",
   "INVALID_TIMESTAMP",
@@ -76,7 +79,7 @@ export class PartitionQueue {
   /** Why batches expire. A batch's own last error may be a sequence error, which only follows from another's. */
   private outageError: KafkaError | null = null;
   /** The next batch starts with room for this much. */
-  private lastBatchBytes = Infinity;
+  private lastBatchBytes = FIRST_BATCH_BYTES / 2;
   private sequence = new Sequence();
   /** The id that the sequence belongs to. Null before the first batch, and after `forgetProducer`. */
   private producer: ProducerId | null = null;

@@ -23,8 +23,6 @@ export interface Delivery extends BatchOptions {
   readonly rewrite?: (batch: Uint8Array) => Promise<Uint8Array>;
 }
 
-const INITIAL_BYTES_MAX = 16 * 1024;
-
 export class ProducerBatch {
   readonly createdMs: number;
   /** Assigned at the first send of an idempotent producer, and kept for retries. */
@@ -43,10 +41,10 @@ export class ProducerBatch {
   private content: RecordBatchBuilder | Uint8Array;
   private rewritten: Uint8Array | "pending" | null = null;
 
-  constructor(options: Delivery, batchSizeBytes: number, createdMs: number) {
+  constructor(options: Delivery, sizeHintBytes: number, createdMs: number) {
     this.options = options;
     this.createdMs = createdMs;
-    this.content = new RecordBatchBuilder(options, Math.min(batchSizeBytes, INITIAL_BYTES_MAX));
+    this.content = new RecordBatchBuilder(options, sizeHintBytes);
   }
 
   get count(): number {

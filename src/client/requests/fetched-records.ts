@@ -68,6 +68,7 @@ export class FetchedRecords {
   private timestampType: batch.TimestampType | null = null;
   /** The rest of an open message set of format v0 or v1, in reverse order. */
   private legacy: ReadRecord[] = [];
+  private hasLegacy = false;
 
   constructor(fetched: FetchedPartition) {
     this.fetched = fetched;
@@ -80,6 +81,16 @@ export class FetchedRecords {
     const { records } = this.fetched;
     const { buffer } = this.cursor.bytes;
     return buffer === records.buffer ? [records] : [records, new Uint8Array(buffer)];
+  }
+
+  /** Whether the last record is a view of the response itself. Otherwise it may keep a decompressed batch in memory. */
+  get isInResponse(): boolean {
+    return this.cursor.bytes === this.fetched.records && !this.hasLegacy;
+  }
+
+  /** Of the open batch; 0 unless it was compressed. */
+  get decompressedBytes(): number {
+    return this.cursor.bytes === this.fetched.records ? 0 : this.cursor.bytes.length;
   }
 
   get sizeBytes(): number {
@@ -110,17 +121,18 @@ export class FetchedRecords {
   private nextInBatch(): ConsumerRecord | null {
     const { cursor, timestampType } = this;
     const { topic, partition } = this.fetched;
-    if (!cursor.next()) {
+    let hasRecord = cursor.next();
+    // A fetch can begin deep in a large batch.
+    while (hasRecord && cursor.offset < this.nextOffset) hasRecord = cursor.next();
+    if (!hasRecord) {
       const message = this.legacy.pop();
       return message === undefined ? null : { topic, partition, timestampType, ...message };
     }
     const { offset, timestamp } = cursor;
-    const isTooLarge = cursor.headersCount > this.limits.headers;
-    if (isTooLarge && offset >= this.nextOffset) {
+    if (cursor.headersCount > this.limits.headers) {
       throw this.tooLarge(offset, `has more than ${this.limits.headers} headers`);
     }
-    // Neither needs its fields: a record that is too large is before the fetch offset here, so `read` drops it.
-    if (isTooLarge || this.rulesOut?.(cursor)) {
+    if (this.rulesOut?.(cursor)) {
       return { topic, partition, offset, timestamp, timestampType, key: null, value: null, headers: noHeaders };
     }
     const headers = cursor.headersCount === 0 ? noHeaders : cursor.headers();
@@ -148,6 +160,7 @@ export class FetchedRecords {
     this.nextBatchAt += batch.sizeBytes(bytes, at);
     if (magic < 2) {
       this.timestampType = legacyFields(bytes, at).timestampType;
+      this.hasLegacy = true;
       this.legacy = readLegacyRecords(bytes, at).reverse();
       return;
     }

@@ -39,6 +39,11 @@ export const limits = {
   recordHeaders: 1_000,
   pageItems: 1_000,
   reads: 8,
+  /** How long a read, a search or a password check waits for its turn. */
+  waitMs: 10_000,
+  /** The requests of each of those kinds that may wait, and those of one principal among them. */
+  waiting: 1_000,
+  waitingOfPrincipal: 250,
   tails: 64,
   scannedRecords: 100_000,
   scannedBytes: 64 * MIB,

@@ -6,8 +6,10 @@ export class MemoryBudget {
   usedBytes = 0;
 }
 
-export const outOfMemory = (): TooManyRequests =>
-  new TooManyRequests(`The HTTP memory budget of ${limits.memoryBytes} bytes is in use. Try again later.`);
+export class OutOfMemory extends TooManyRequests {}
+
+export const outOfMemory = (): OutOfMemory =>
+  new OutOfMemory(`The HTTP memory budget of ${limits.memoryBytes} bytes is in use. Try again later.`);
 
 /** Counts toward the budget from the first `hold` to the last release. */
 export class Reservation {

@@ -4,7 +4,7 @@
  */
 import { inParallelUntilFailure } from "../../../base/parallel.ts";
 import { isSchemaHeader } from "../foreign-schemas/prefixes.ts";
-import type { Replayed } from "./record-file.ts";
+import { type Content, inBase64, latin1Of, type Replayed } from "./record-file.ts";
 import type { ReplayTarget } from "./target.ts";
 
 const PREFIX = "__dlq.errors.";
@@ -13,20 +13,24 @@ const READS = 4;
 /** A job is older than its dead letter, unless its producer's clock is ahead. */
 const CLOCK_SKEW_MS = 1_000;
 
-const isLetter = ({ headers }: Replayed): boolean => headers[0]?.key === TOPIC_HEADER;
+const isLetter = ({ headers }: Replayed<Content>): boolean => headers[0]?.key === TOPIC_HEADER;
 
-function positionIn({ headers }: Replayed): readonly [topic: string, partition: number, offset: number] | null {
-  const text = (name: string): string => atob(headers.find(({ key }) => key === PREFIX + name)?.value ?? "");
+const isSame = (a: Content | null, b: Content | null): boolean => (a && inBase64(a)) === (b && inBase64(b));
+
+function positionIn({
+  headers,
+}: Replayed<Content>): readonly [topic: string, partition: number, offset: number] | null {
+  const text = (name: string): string => latin1Of(headers.find(({ key }) => key === PREFIX + name)?.value);
   const [topic, partition, offset] = [text("topic"), text("partition"), text("offset")];
   return topic !== "" && /^\d+$/.test(partition) && /^\d+$/.test(offset) ? [topic, +partition, +offset] : null;
 }
 
 /** `isFromFile`: the letters may be from another cluster, where a position is another record. @throws Error */
 export async function withJobs(
-  target: ReplayTarget,
-  records: readonly Replayed[],
+  target: ReplayTarget<Content>,
+  records: readonly Replayed<Content>[],
   isFromFile: boolean,
-): Promise<readonly Replayed[]> {
+): Promise<readonly Replayed<Content>[]> {
   if (!records.some(isLetter)) return records;
   const result = [...records];
   const plainTopics = new Set<string>();
@@ -35,7 +39,7 @@ export async function withJobs(
     const position = positionIn(letter);
     if (position === null || target.signal.aborted) return;
     const [topic, partition, offset] = position;
-    const read = (): Promise<Replayed> => jobOf(target, letter, position, isFromFile);
+    const read = (): Promise<Replayed<Content>> => jobOf(target, letter, position, isFromFile);
     if (letter.key === null && letter.value === null) {
       const job = await read().catch((cause: Error) => {
         throw new Error(
@@ -48,7 +52,8 @@ export async function withJobs(
     }
     // A copy lacks the job's headers, which can name its schema. The producers of a topic agree on that.
     const job = plainTopics.has(topic) || isFromFile ? null : await read().catch(() => null);
-    const headers = job?.key === letter.key && job.value === letter.value ? job.headers.filter(isSchemaHeader) : [];
+    const isCopy = job !== null && isSame(job.key, letter.key) && isSame(job.value, letter.value);
+    const headers = isCopy ? job.headers.filter(isSchemaHeader) : [];
     if (headers.length > 0) result[index] = { ...letter, headers: [...letter.headers, ...headers] };
     else plainTopics.add(topic);
   });
@@ -57,12 +62,12 @@ export async function withJobs(
 
 /** @throws Error with the end of a sentence */
 async function jobOf(
-  target: ReplayTarget,
-  letter: Replayed,
+  target: ReplayTarget<Content>,
+  letter: Replayed<Content>,
   position: readonly [topic: string, partition: number, offset: number],
   isFromFile: boolean,
-): Promise<Replayed> {
-  const read = (...at: Parameters<ReplayTarget["recordAt"]>): Promise<Replayed | null> =>
+): Promise<Replayed<Content>> {
+  const read = (...at: Parameters<ReplayTarget<Content>["recordAt"]>): Promise<Replayed<Content> | null> =>
     target.recordAt(...at).catch((cause: Error) => {
       throw new Error(`${at[0]} cannot be read: ${cause.message.replace(/\.?$/, ".")}`, { cause });
     });

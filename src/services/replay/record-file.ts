@@ -1,6 +1,5 @@
 /** The lines of an export, which are also those of `odradek search`, as records to produce. */
 
-import { fromBase64, toBase64 } from "../../../base/base64.ts";
 import { type ExportedSchema, isExportedSchema, type RecordPart } from "../foreign-schemas/exported-schema.ts";
 import { originPrefixes } from "../masking/dead-letter-headers.ts";
 import { isMaskHeader } from "../masking/marks.ts";
@@ -12,11 +11,21 @@ export interface ExportedPart {
   readonly schema: ExportedSchema | undefined;
 }
 
-/** With everything in base64. */
-export interface Replayed {
-  readonly key: string | null;
-  readonly value: string | null;
-  readonly headers: readonly { readonly key: string; readonly value: string | null }[];
+/** A file and the console have base64. A copy from a topic has the bytes themselves. */
+export type Content = string | Uint8Array;
+
+export const inBase64 = (content: Content): string => (typeof content === "string" ? content : content.toBase64());
+
+export const bytesOf = (content: Content): Uint8Array =>
+  typeof content === "string" ? Uint8Array.fromBase64(content) : content;
+
+/** One character for each byte. A missing or null header is empty. */
+export const latin1Of = (content: Content | null | undefined): string => atob(inBase64(content ?? ""));
+
+export interface Replayed<Field extends Content = string> {
+  readonly key: Field | null;
+  readonly value: Field | null;
+  readonly headers: readonly { readonly key: string; readonly value: Field | null }[];
   readonly topic?: string;
   readonly partition: number | undefined;
   readonly offset?: number | undefined;
@@ -33,7 +42,7 @@ const isObject = (value: unknown): value is Record<string, unknown> =>
 function base64Of(name: string, value: unknown, encoding: unknown = "text"): string | null {
   if (value === null || value === undefined) return null;
   if (typeof value !== "string") throw new Error(`its ${name} is not a string`);
-  if (encoding === "text" && value.isWellFormed()) return toBase64(new TextEncoder().encode(value));
+  if (encoding === "text" && value.isWellFormed()) return new TextEncoder().encode(value).toBase64();
   if (encoding === "base64" && value.length % 4 === 0 && /^[\d+/A-Za-z]*={0,2}$/.test(value)) return value;
   throw new Error(`its ${name} is neither valid text nor valid base64`);
 }
@@ -42,6 +51,11 @@ function integerOf(name: string, value: unknown): number | undefined {
   if (value !== undefined && !Number.isSafeInteger(value)) throw new Error(`its ${name} is not an integer`);
   // A record without a timestamp has -1.
   return value === undefined || (value as number) < 0 ? undefined : (value as number);
+}
+
+/** @throws Error with the reason, as the end of a sentence */
+export function requireUnmasked(header: { readonly key: string }): void {
+  if (isMaskHeader(header)) throw new Error("the record comes from a masked view");
 }
 
 /** @throws Error with the reason, as the end of a sentence */
@@ -54,7 +68,7 @@ export function contentOf(line: object): Pick<Replayed, "key" | "value" | "heade
     value: base64Of("value", record.value, record.valueEncoding),
     headers: headers.map((header: unknown) => {
       if (!isObject(header) || typeof header.key !== "string") throw new Error("a header has no key");
-      if (isMaskHeader({ key: header.key })) throw new Error("the record comes from a masked view");
+      requireUnmasked({ key: header.key });
       return { key: header.key, value: base64Of("header", header.value, header.encoding) };
     }),
   };
@@ -79,14 +93,18 @@ export function replayed(record: unknown): Replayed {
 }
 
 /** The partition that the record has had in this topic, if it or its dead letter comes from there. */
-export function formerPartition(record: Replayed, topic: string): number | undefined {
+export function formerPartition(record: Replayed<Content>, topic: string): number | undefined {
   if (record.topic === topic) return record.partition;
-  const header = (name: string): string => record.headers.findLast(({ key }) => key === name)?.value ?? "";
-  const prefix = originPrefixes.find((each) => atob(header(`${each}topic`)) === topic);
+  return record.headers.length === 0 ? undefined : partitionInHeaders(record, topic);
+}
+
+function partitionInHeaders({ headers }: Replayed<Content>, topic: string): number | undefined {
+  const header = (name: string): Content => headers.findLast(({ key }) => key === name)?.value ?? "";
+  const prefix = originPrefixes.find((each) => latin1Of(header(`${each}topic`)) === topic);
   if (prefix === undefined) return undefined;
   const partition = header(`${prefix}partition`);
-  if (/^\d+$/.test(atob(partition))) return Number(atob(partition));
-  const bytes = fromBase64(partition);
+  if (/^\d+$/.test(latin1Of(partition))) return Number(latin1Of(partition));
+  const bytes = bytesOf(partition);
   return bytes.length === 4 ? bytes.reduce((number, byte) => number * 256 + byte, 0) : undefined;
 }
 

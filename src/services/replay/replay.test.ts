@@ -52,3 +52,23 @@ test.each([
   const records = [hoursAgo(48), hoursAgo(23.5), hoursAgo(22), {}];
   expect(expiringCount(records, { "cleanup.policy": "delete", ...configs }, 1e12)).toBe(count);
 });
+
+test("the later parts of a replay put a key where the topic had it before the first", async () => {
+  const bytes = (text) => new TextEncoder().encode(text);
+  const topic = [{ key: bytes("old"), partition: 2 }];
+  let searches = 0;
+  const search = async (_query, _signal, onRecord) => {
+    searches++;
+    // As if the older records were beyond the limit of the search.
+    for (const { key, partition } of topic.slice(-2).reverse()) onRecord({ key: key.toBase64(), partition });
+    return topic.length <= 2;
+  };
+  const produce = async (chunk) => chunk.map((record) => void topic.push(record) ?? null);
+  const target = { name: "t", partitions: 3, signal: new AbortController().signal, setStatus() {}, search, produce };
+  const [inParts, tally] = [{ ...options, keyMemory: { newest: null } }, newTally()];
+  const part = (...keys) => keys.map((key) => ({ key: bytes(key), value: null, headers: [], isCommitted: true }));
+  await replay(target, part("a", "b"), inParts, tally, false);
+  await replay(target, part("old", "a"), inParts, tally, true);
+  expect(topic.map(({ partition }) => partition)).toEqual([2, undefined, undefined, 2, undefined]);
+  expect([searches, tally.unsearchedKeys]).toEqual([1, 0]);
+});

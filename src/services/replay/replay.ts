@@ -3,15 +3,18 @@ import { messageOf } from "../../../base/message-of.ts";
 import { firstNames, plural } from "../../../base/text.ts";
 import type { TopicConfigs } from "../search/key-deletion.ts";
 import { EXPIRY_MARGIN_MS } from "../topic-policies/retention-threats.ts";
-import { placeRecords } from "./placement.ts";
+import { type KeyMemory, type Placement, placeRecords } from "./placement.ts";
 import { withJobs } from "./queue-letters.ts";
-import type { Replayed } from "./record-file.ts";
+import type { Content, Replayed } from "./record-file.ts";
 import { withTargetSchemas } from "./schemas.ts";
 import type { OutgoingRecord, ReplayTarget } from "./target.ts";
 
 const REQUEST_RECORDS_MAX = 1_000;
 /** By default nginx rejects a body of more than 1 MiB. */
 const REQUEST_LENGTH_MAX = 900_000;
+/** The names, numbers and punctuation in the JSON of a record, and in that of a header. */
+const RECORD_JSON_LENGTH = 100;
+const HEADER_JSON_LENGTH = 25;
 
 export interface ReplayOptions {
   /** Instead of finding the partitions of the keys. */
@@ -19,10 +22,12 @@ export interface ReplayOptions {
   readonly keepsTimestamps: boolean;
   /** Also aborted records, and those of open transactions. */
   readonly includesUncommitted: boolean;
-  /** The records may be from another cluster. */
+  /** The records may be from another cluster. They are in base64. */
   readonly isFromFile?: boolean;
   /** No schema is registered. The target must not store the records either. */
   readonly isDryRun?: boolean;
+  /** For a replay in several parts. */
+  readonly keyMemory?: KeyMemory;
 }
 
 /** A replay adds to it as it goes, so it is also right after a failure, and several replays can share one. */
@@ -54,21 +59,22 @@ const count = (value: number): string => value.toLocaleString("en-US");
 export class ReplayCancelled extends Error {}
 
 /** `isLast`: no further part follows, so the total is known. @throws the cause, saying how many records are stored */
-export async function replay(
-  target: ReplayTarget,
-  all: readonly Replayed[],
+export async function replay<Field extends Content>(
+  target: ReplayTarget<Field>,
+  all: readonly Replayed<Field>[],
   options: ReplayOptions,
   tally: ReplayTally,
   isLast: boolean = true,
 ): Promise<void> {
-  const wanted = all.filter(({ isCommitted }) => isCommitted || options.includesUncommitted);
+  const isWanted = ({ isCommitted }: Replayed<Field>): boolean => isCommitted || options.includesUncommitted;
+  const wanted = all.every(isWanted) ? all : all.filter(isWanted);
   const storedBefore = tally.stored;
   const ofTotal = isLast ? ` of ${count(storedBefore + wanted.length)}` : "";
   tally.leftOut += all.length - wanted.length;
   try {
-    let records: readonly Replayed[] = wanted;
+    let records: readonly Replayed<Content>[] = wanted;
     if (options.isFromFile) {
-      const outcome = await withTargetSchemas(target, records, options.isDryRun === true);
+      const outcome = await withTargetSchemas(target, records as readonly Replayed[], options.isDryRun === true);
       ({ records, subjects: tally.subjects, unchecked: tally.unchecked } = outcome);
     }
     records = await withJobs(target, records, options.isFromFile === true);
@@ -77,18 +83,24 @@ export async function replay(
       const number = count(storedBefore + keyless + 1);
       throw new Error(`Record ${number} has no key, which the compacted topic ${target.name} requires.`);
     }
-    for (const chunk of chunksOf(await outgoing(target, records, options, tally))) {
+    const partitions = await partitionsFor(target, records, options, tally, isLast);
+    for (const chunk of outgoingChunks(records, partitions, options.keepsTimestamps)) {
       if (target.signal.aborted) throw new ReplayCancelled("The replay was cancelled.");
       target.setStatus(`Produced ${count(tally.stored)}${ofTotal}`);
       tally.unknown = chunk.length;
-      const results = await target.produce(chunk);
+      const results = await target.produce(chunk as OutgoingRecord<Field>[]);
       const first = results.findIndex((each) => each !== null);
+      if (first < 0) {
+        tally.unknown = 0;
+        tally.stored += results.length;
+        continue;
+      }
       const number = tally.stored + first + 1;
       const doubts = results.filter((each) => each instanceof Error);
       tally.unknown = doubts.length;
       tally.stored += results.filter((each) => each === null).length;
       if (doubts[0] !== undefined) throw doubts[0];
-      if (first >= 0) throw new Error(`Record ${count(number)} was rejected: ${results[first]}`);
+      throw new Error(`Record ${count(number)} was rejected: ${results[first]}`);
     }
   } catch (cause) {
     const perhaps = tally.unknown === 0 ? "" : `, and perhaps up to ${count(tally.unknown)} more`;
@@ -115,7 +127,7 @@ export function tallyText(tally: ReplayTally, topic: string): string {
 }
 
 /** How many of the records the target's retention would delete now or within an hour, if they keep their timestamps. */
-export function expiringCount(records: readonly Replayed[], configs: TopicConfigs, nowMs: number): number {
+export function expiringCount(records: readonly Replayed<Content>[], configs: TopicConfigs, nowMs: number): number {
   const retentionMs = Number(configs["retention.ms"]);
   const deletes = configs["cleanup.policy"]?.includes("delete") === true && retentionMs >= 0;
   if (!deletes || configs["message.timestamp.type"] === "LogAppendTime") return 0;
@@ -123,25 +135,48 @@ export function expiringCount(records: readonly Replayed[], configs: TopicConfig
   return records.filter(({ timestamp = Infinity }) => timestamp < beforeMs).length;
 }
 
-async function outgoing(
-  target: ReplayTarget,
-  records: readonly Replayed[],
-  { keepsPartitions, keepsTimestamps }: ReplayOptions,
+async function partitionsFor(
+  target: ReplayTarget<Content>,
+  records: readonly Replayed<Content>[],
+  { keepsPartitions, keyMemory }: ReplayOptions,
   tally: ReplayTally,
-): Promise<OutgoingRecord[]> {
+  isLast: boolean,
+): Promise<Placement["partitions"]> {
+  // A replay of one part can end its search early, once it has found its keys.
+  const memory = keyMemory === undefined || (isLast && keyMemory.newest === null) ? null : keyMemory;
   const { partitions, unsearchedKeys } = keepsPartitions
     ? { partitions: records.map(({ partition }) => partition), unsearchedKeys: 0 }
-    : await placeRecords(target, records);
+    : await placeRecords(target, records, memory);
   const missing = partitions.find((partition = 0) => partition >= target.partitions);
   if (missing !== undefined) throw new Error(`Topic ${target.name} has no partition ${missing}.`);
   if (!target.signal.aborted) tally.unsearchedKeys += unsearchedKeys;
-  return records.map(({ key, value, headers, timestamp }, at) => ({
-    key,
-    value,
-    headers,
-    partition: partitions[at],
-    timestamp: keepsTimestamps ? timestamp : undefined,
-  }));
+  return partitions;
+}
+
+/** Each is made when it is due, so that its objects do not live long. */
+function* outgoingChunks(
+  records: readonly Replayed<Content>[],
+  partitions: Placement["partitions"],
+  keepsTimestamps: boolean,
+): Generator<OutgoingRecord<Content>[]> {
+  let start = 0;
+  for (const chunk of chunksOf(records, requestLength)) {
+    yield chunk.map(({ key, value, headers, timestamp }, at) => ({
+      key,
+      value,
+      headers,
+      partition: partitions[start + at],
+      timestamp: keepsTimestamps ? timestamp : undefined,
+    }));
+    start += chunk.length;
+  }
+}
+
+/** At least the length of its JSON, if it is in base64. An escape makes six characters of one in a header's name. */
+function requestLength({ key, value, headers }: OutgoingRecord<Content>): number {
+  let length = RECORD_JSON_LENGTH + (key?.length ?? 0) + (value?.length ?? 0);
+  for (const header of headers) length += HEADER_JSON_LENGTH + 6 * header.key.length + (header.value?.length ?? 0);
+  return length;
 }
 
 /** Each fits a request to the gateway, unless it has one item. */

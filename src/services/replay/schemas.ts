@@ -11,7 +11,7 @@ import { schemaHeaderIn, schemaKeyIn, withSchemaKey } from "../foreign-schemas/p
 import { isDenied, type SchemaInUse, SchemaTranslation } from "../foreign-schemas/translation.ts";
 import type { Decoded } from "../search/types.ts";
 import { isBySchema } from "./export-schemas.ts";
-import type { Replayed } from "./record-file.ts";
+import type { Content, Replayed } from "./record-file.ts";
 import type { DecodedField, ReplayTarget } from "./target.ts";
 
 export interface SchemaOutcome {
@@ -37,7 +37,7 @@ interface Field {
 
 /** Call it before any record is sent. A dry run registers nothing. @throws Error that names the line or the schema */
 export async function withTargetSchemas(
-  target: ReplayTarget,
+  target: ReplayTarget<Content>,
   given: readonly Replayed[],
   isDryRun: boolean,
 ): Promise<SchemaOutcome> {

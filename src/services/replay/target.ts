@@ -1,10 +1,13 @@
 /** The topic that a replay produces to. The console reaches it over HTTP, and `odradek replay` with the client. */
 import type { RegistryApi } from "../foreign-schemas/exported-schema.ts";
 import type { SearchQuery } from "../search/types.ts";
-import type { Replayed } from "./record-file.ts";
+import type { Content, Replayed } from "./record-file.ts";
 
 /** Without a partition, the hash of its key decides. Without a timestamp, it gets the current time. */
-export type OutgoingRecord = Pick<Replayed, "key" | "value" | "headers" | "partition" | "timestamp">;
+export type OutgoingRecord<Field extends Content = string> = Pick<
+  Replayed<Field>,
+  "key" | "value" | "headers" | "partition" | "timestamp"
+>;
 
 export interface FoundKey {
   /** In base64. */
@@ -22,7 +25,8 @@ export interface DecodedField {
   readonly text: string;
 }
 
-export interface ReplayTarget {
+/** It gets records in the form in which the replay was given them, or in which `recordAt` returns them. */
+export interface ReplayTarget<Field extends Content = string> {
   readonly name: string;
   readonly partitions: number;
   /** Ends the replay after the request that is in flight. */
@@ -33,7 +37,7 @@ export interface ReplayTarget {
   /** Null if the user may not see it. */
   cleanupPolicy(): Promise<string | null>;
   /** A record of any topic of the cluster; null if there is none at that offset, or no such topic. */
-  recordAt(topic: string, partition: number, offset: number): Promise<Replayed | null>;
+  recordAt(topic: string, partition: number, offset: number): Promise<Replayed<Field> | null>;
   /** Null if none is known. */
   registry(): Promise<RegistryApi | null>;
   /** The index of the first field that does not decode to its text here, and how many were too large to check. */
@@ -42,5 +46,5 @@ export interface ReplayTarget {
    * For each record: null if it is stored, why it was rejected, or the error after which it may be stored or not.
    * @throws if that is unknown for all of them
    */
-  produce(records: readonly OutgoingRecord[]): Promise<(string | Error | null)[]>;
+  produce(records: readonly OutgoingRecord<Field>[]): Promise<(string | Error | null)[]>;
 }

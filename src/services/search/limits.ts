@@ -19,6 +19,8 @@ export const searchLimits = {
   headers: 10_000,
   /** Of the matches that wait for their turn. */
   pendingBytes: 2 << 20,
+  /** Of one step. */
+  stepMatches: 1_000,
   /** How far to read for the marker of a transaction. */
   markerBytes: 64 << 20,
 } as const;

@@ -2,45 +2,54 @@
  * A search's progress through one partition. A log can only be read forward, so a backward scan reads it in windows,
  * from the last to the first, and keeps the last matches of each. No I/O.
  */
+import type { Sized } from "./match-formats.ts";
 import { KeptMatches, type Match, type Step, type StepRequest } from "./scanner.ts";
 
-const COUNT_MAX = 1_000;
 const MATCH_BYTES_MIN = 16 << 10;
 const WINDOW_BYTES = 4 << 20;
 const WINDOW_OFFSETS_MAX = 1 << 22;
 
-interface Window {
+/** A partition's share of the matches. */
+export interface MatchShare {
+  /** Of the first step. It doubles up to `countMax` with each step that reaches it. */
+  readonly count: number;
+  readonly countMax: number;
+  readonly bytes: number;
+}
+
+interface Window<Line extends Sized> {
   readonly start: number;
   next: number;
-  readonly kept: KeptMatches<Match>;
+  readonly kept: KeptMatches<Match<Line>>;
   bytes: number;
   firstTimestamp: number | null;
 }
 
-export class PartitionScan {
+export class PartitionScan<Line extends Sized = string> {
   readonly partition: number;
   /** Matches that have not been taken, the next one last. */
-  pending: Match[] = [];
+  pending: Match<Line>[] = [];
   /** The `rank` that the unread records are expected to have at least. */
   frontier = -Infinity;
   readonly #isBackward: boolean;
   readonly #bytesMax: number;
+  readonly #countLimit: number;
   /** What is unread: from `low` to before `high`. */
   #low: number;
   #high: number;
   #countMax: number;
   #windowSize: number;
-  #window: Window | null = null;
+  #window: Window<Line> | null = null;
 
-  /** `count` and `bytes` are this partition's share of the matches. */
-  constructor(partition: number, low: number, high: number, isBackward: boolean, count: number, bytes: number) {
+  constructor(partition: number, low: number, high: number, isBackward: boolean, share: MatchShare) {
     this.partition = partition;
     this.#low = low;
     this.#high = high;
     this.#isBackward = isBackward;
-    this.#countMax = Math.min(count, COUNT_MAX);
+    this.#countLimit = share.countMax;
+    this.#countMax = Math.min(share.count, share.countMax);
     this.#windowSize = this.#countMax;
-    this.#bytesMax = Math.max(bytes, MATCH_BYTES_MIN);
+    this.#bytesMax = Math.max(share.bytes, MATCH_BYTES_MIN);
   }
 
   get isRead(): boolean {
@@ -59,7 +68,7 @@ export class PartitionScan {
 
   /** Of the next match, or else of the unread records. The lowest rank comes first. */
   get rank(): number {
-    const next = this.pending.at(-1);
+    const next = this.pending[this.pending.length - 1];
     return next === undefined ? this.frontier : this.#rankOf(next.timestamp);
   }
 
@@ -71,13 +80,13 @@ export class PartitionScan {
     const common = { partition: this.partition, to: this.#high, countMax: this.#countMax, bytesMax: this.#bytesMax };
     if (!this.#isBackward) return { ...common, from: this.#low, keeps: "first" };
     const start = Math.max(this.#low, this.#high - this.#windowSize);
-    const kept = new KeptMatches<Match>({ ...common, keeps: "last" });
+    const kept = new KeptMatches<Match<Line>>({ ...common, keeps: "last" });
     this.#window ??= { start, next: start, kept, bytes: 0, firstTimestamp: null };
     return { ...common, from: this.#window.next, keeps: "last" };
   }
 
   /** Takes the result of `nextRequest`. */
-  advance(step: Step): void {
+  advance(step: Step<Line>): void {
     if (this.#window === null) {
       this.#low = step.next;
       this.#found(step.matches.toReversed(), step.lastTimestamp);
@@ -116,10 +125,10 @@ export class PartitionScan {
     this.#window = null;
   }
 
-  #found(matches: Match[], timestamp: number | null): void {
+  #found(matches: Match<Line>[], timestamp: number | null): void {
     this.pending = matches;
     if (timestamp !== null) this.frontier = this.#rankOf(timestamp);
-    if (matches.length >= this.#countMax) this.#countMax = Math.min(2 * this.#countMax, COUNT_MAX);
+    if (matches.length >= this.#countMax) this.#countMax = Math.min(2 * this.#countMax, this.#countLimit);
   }
 
   #rankOf(timestamp: number): number {

@@ -1,29 +1,166 @@
-/** A match as one line of JSON. Its key, value and headers keep their bytes, so that it can be produced again. */
+/**
+ * A record as one line of JSON, for pages, tails, searches, exports and `odradek consume`. Its key, value and headers
+ * keep their bytes, so that it can be produced again.
+ */
 import { isUtf8 } from "node:buffer";
 import type { ConsumerRecord } from "../../client/requests/fetched-records.ts";
-import type { Annotations, ScanQuery, TransactionState } from "./types.ts";
+import { JsonSink, Literal } from "../../common/json/sink.ts";
+import type { Annotations, TransactionState } from "./types.ts";
 
-export function recordLine(record: ConsumerRecord, decoded: Annotations, query: ScanQuery): string {
-  const { format, truncate = Infinity } = query;
-  let truncated = false;
-  const field = (bytes: Uint8Array | null): [text: string | null, encoding: string] => {
-    if (bytes === null) return [null, format ?? "text"];
-    const isText = format !== "base64" && isUtf8(bytes);
-    let end = Math.min(bytes.length, truncate);
-    while (isText && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--;
-    truncated ||= end < bytes.length;
-    const kept = Buffer.from(bytes.buffer, bytes.byteOffset, end);
-    return isText ? [kept.toString(), "text"] : [kept.toString("base64"), "base64"];
-  };
-  const { topic, partition, offset, timestamp } = record;
-  const [[key, keyEncoding], [value, valueEncoding]] = [field(record.key), field(record.value)];
-  const headers = record.headers.map((header) => {
-    const [text, encoding] = field(header.value);
-    return { key: header.key, value: text, encoding };
-  });
-  const sizes = { keyBytes: record.key?.length ?? null, valueBytes: record.value?.length ?? null };
-  const content = { key, keyEncoding, value, valueEncoding, headers };
-  return JSON.stringify({ topic, partition, offset, timestamp, ...content, ...sizes, truncated, ...decoded });
+type Encoding = "text" | "base64" | "json";
+
+export interface LineOptions {
+  /** Without it, the lines have no `topic`. */
+  readonly topic?: string;
+  /** JSON falls back to text, and text to base64. Default: text. */
+  readonly format?: Encoding | undefined;
+  /** Cuts each key, value and header value to this many bytes. */
+  readonly truncate?: number | undefined;
+  /** For the format `json`: whether these bytes, which are UTF-8, may be embedded. */
+  readonly isJson?: (bytes: Uint8Array) => boolean;
+}
+
+/** The member that names a field's encoding, and what follows it. */
+type Endings = Readonly<Record<Encoding, Literal>>;
+
+const endingsOf = (name: string, next: string): Endings => ({
+  text: new Literal(`,"${name}":"text"${next}`),
+  base64: new Literal(`,"${name}":"base64"${next}`),
+  json: new Literal(`,"${name}":"json"${next}`),
+});
+
+const AFTER_KEY = endingsOf("keyEncoding", ',"value":');
+const AFTER_VALUE = endingsOf("valueEncoding", ',"headers":[');
+const AFTER_HEADER = endingsOf("encoding", "}");
+const OFFSET = new Literal(',"offset":');
+const TIMESTAMP = new Literal(',"timestamp":');
+const KEY = new Literal(',"key":');
+const KEY_BYTES = new Literal('],"keyBytes":');
+const VALUE_BYTES = new Literal(',"valueBytes":');
+const TRUNCATED = new Literal(',"truncated":true');
+const WHOLE = new Literal(',"truncated":false');
+const NULL = new Literal("null");
+const COMMA = 0x2c;
+const CLOSING_BRACE = 0x7d;
+/** Records usually repeat a few names of headers. */
+const CACHED_HEADERS_MAX = 64;
+const CACHED_HEADER_LENGTH_MAX = 100;
+/** A sink that one large record has grown beyond this is not kept. */
+const SCRATCH_BYTES_MAX = 1 << 20;
+
+/** For the lines that become strings. It is empty between calls. */
+let scratch = new JsonSink();
+
+export class RecordLines {
+  readonly #start: Literal;
+  readonly #format: Encoding;
+  readonly #headerFormat: Encoding;
+  readonly #truncate: number;
+  readonly #isJson: LineOptions["isJson"];
+  readonly #headerStarts = new Map<string, Literal>();
+  #isTruncated = false;
+
+  constructor({ topic, format = "text", truncate = Infinity, isJson }: LineOptions) {
+    this.#start = new Literal(topic === undefined ? '{"partition":' : `{"topic":${JSON.stringify(topic)},"partition":`);
+    this.#format = format;
+    this.#headerFormat = format === "base64" ? format : "text";
+    this.#truncate = Math.min(truncate, 2 ** 31 - 1);
+    this.#isJson = isJson;
+  }
+
+  write(sink: JsonSink, record: ConsumerRecord, annotations: Annotations | null): void {
+    const { key, value, headers } = record;
+    this.#isTruncated = false;
+    sink.literal(this.#start);
+    sink.integer(record.partition);
+    sink.literal(OFFSET);
+    sink.integer(record.offset);
+    sink.literal(TIMESTAMP);
+    sink.integer(record.timestamp);
+    sink.literal(KEY);
+    sink.literal(this.#field(sink, key, this.#format, AFTER_KEY));
+    sink.literal(this.#field(sink, value, this.#format, AFTER_VALUE));
+    if (headers.length > 0) this.#headers(sink, headers);
+    sink.literal(KEY_BYTES);
+    writeLength(sink, key);
+    sink.literal(VALUE_BYTES);
+    writeLength(sink, value);
+    sink.literal(this.#isTruncated ? TRUNCATED : WHOLE);
+    if (annotations !== null) sink.text(membersOf(annotations));
+    sink.byte(CLOSING_BRACE);
+  }
+
+  text(record: ConsumerRecord, annotations: Annotations | null): string {
+    const sink = scratch;
+    sink.length = 0;
+    this.write(sink, record, annotations);
+    if (sink.capacity > SCRATCH_BYTES_MAX) scratch = new JsonSink();
+    return sink.takeText();
+  }
+
+  #headers(sink: JsonSink, headers: ConsumerRecord["headers"]): void {
+    const starts = this.#headerStarts;
+    for (const { key, value } of headers) {
+      if (starts.size < CACHED_HEADERS_MAX && key.length <= CACHED_HEADER_LENGTH_MAX && !starts.has(key))
+        starts.set(key, new Literal(headerStart(key)));
+      const start = starts.get(key);
+      if (start === undefined) sink.text(headerStart(key));
+      else sink.literal(start);
+      sink.literal(this.#field(sink, value, this.#headerFormat, AFTER_HEADER));
+      sink.byte(COMMA);
+    }
+    sink.length--;
+  }
+
+  /** Returns the ending for the encoding that it has used. */
+  #field(sink: JsonSink, bytes: Uint8Array | null, format: Encoding, endings: Endings): Literal {
+    if (bytes === null) {
+      sink.literal(NULL);
+      return format === "text" ? endings.text : endings[format];
+    }
+    if (bytes.length > this.#truncate) return this.#truncatedField(sink, bytes, format, endings);
+    if (format === "json" && isUtf8(bytes) && this.#isJson?.(bytes)) {
+      sink.embedded(bytes);
+      return endings.json;
+    }
+    if (format !== "base64") {
+      const start = sink.length;
+      if (sink.string(bytes, bytes.length) || isUtf8(bytes)) return endings.text;
+      sink.length = start;
+    }
+    sink.base64(bytes, bytes.length);
+    return endings.base64;
+  }
+
+  #truncatedField(sink: JsonSink, bytes: Uint8Array, format: Encoding, endings: Endings): Literal {
+    this.#isTruncated = true;
+    if (format !== "base64" && isUtf8(bytes)) {
+      sink.string(bytes, characterStart(bytes, this.#truncate));
+      return endings.text;
+    }
+    sink.base64(bytes, this.#truncate);
+    return endings.base64;
+  }
+}
+
+const headerStart = (key: string): string => `{"key":${JSON.stringify(key)},"value":`;
+
+function writeLength(sink: JsonSink, bytes: Uint8Array | null): void {
+  if (bytes === null) sink.literal(NULL);
+  else sink.integer(bytes.length);
+}
+
+/** Each with a comma before it. */
+export function membersOf(annotations: Annotations): string {
+  const members = JSON.stringify(annotations).slice(1, -1);
+  return members && `,${members}`;
+}
+
+/** The last position up to `at` that is not within a UTF-8 character. */
+export function characterStart(bytes: Uint8Array, at: number): number {
+  let start = Math.min(at, bytes.length);
+  while (((bytes[start] ?? 0) & 0xc0) === 0x80) start--;
+  return start;
 }
 
 export const withTransaction = (line: string, state: TransactionState): string =>

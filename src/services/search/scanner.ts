@@ -10,8 +10,8 @@ import { Decoder } from "./decode/decoder.ts";
 import { type SchemaDecoders, SchemaPending } from "./decode/schemas.ts";
 import { compileFilter, compileRuleOut, type RecordFilter } from "./filter/filter.ts";
 import { RecordSkipped } from "./limits.ts";
-import { recordLine, withTransaction } from "./record-line.ts";
-import { transactionStates } from "./transactions.ts";
+import { asJson, type MatchFormat, type MatchRenderer, type Sized } from "./match-formats.ts";
+import { type Transactional, transactionStates } from "./transactions.ts";
 import type { ScanQuery, Tally } from "./types.ts";
 
 export interface StepRequest {
@@ -26,15 +26,15 @@ export interface StepRequest {
   readonly keeps: "first" | "last";
 }
 
-export interface Match {
+export interface Match<Line extends Sized = string> {
   readonly offset: number;
   readonly timestamp: number;
-  readonly line: string;
+  readonly line: Line;
 }
 
-export interface Step {
+export interface Step<Line extends Sized = string> {
   /** In offset order. */
-  matches: Match[];
+  matches: Match<Line>[];
   hasDropped: boolean;
   /** Everything before it has been examined. */
   next: number;
@@ -76,41 +76,53 @@ const WORK_NAME = "record search";
 export const added = (a: Tally | null, b: Tally | null): Tally | null =>
   a === null || b === null ? (a ?? b) : { records: a.records + b.records, reason: a.reason };
 
-/** A match whose line is not rendered before it is certain to be kept. */
-interface Candidate {
-  readonly record: ConsumerRecord;
+interface KeptMatch<Line extends Sized> extends Match<Line> {
   readonly producerId: number | null;
 }
 
-type KeptMatch = Match & Pick<Candidate, "producerId">;
-
-export class Scanner {
+export class Scanner<Line extends Sized = string> {
   readonly #query: ScanQuery;
-  readonly #decoder: Decoder;
+  readonly #renderer: MatchRenderer<Line>;
   readonly #filter: RecordFilter | null;
   readonly #rulesOut: FetchedRecords["rulesOut"];
   readonly #options: ScannerOptions;
   #sliceEndMs = 0;
 
   /** @throws KafkaError for an invalid filter */
-  static async create(topic: string, query: ScanQuery, options: ScannerOptions): Promise<Scanner> {
-    const decoder = new Decoder(topic, query, options.schemas);
-    return new Scanner(query, decoder, await compileFilter(query, decoder), options);
+  static create(topic: string, query: ScanQuery, options: ScannerOptions): Promise<Scanner> {
+    return Scanner.inFormat(asJson, topic, query, options);
   }
 
-  private constructor(query: ScanQuery, decoder: Decoder, filter: RecordFilter | null, options: ScannerOptions) {
+  /** @throws KafkaError for an invalid filter */
+  static async inFormat<Line extends Sized>(
+    format: MatchFormat<Line>,
+    topic: string,
+    query: ScanQuery,
+    options: ScannerOptions,
+  ): Promise<Scanner<Line>> {
+    const decoder = new Decoder(topic, query, options.schemas);
+    return new Scanner(query, decoder, format(topic, query, decoder), await compileFilter(query, decoder), options);
+  }
+
+  private constructor(
+    query: ScanQuery,
+    decoder: Decoder,
+    renderer: MatchRenderer<Line>,
+    filter: RecordFilter | null,
+    options: ScannerOptions,
+  ) {
     this.#query = query;
-    this.#decoder = decoder;
+    this.#renderer = renderer;
     this.#filter = filter;
     this.#rulesOut = compileRuleOut(query, decoder);
     this.#options = options;
   }
 
   /** @throws KafkaError */
-  async step(source: Source, request: StepRequest): Promise<Step> {
+  async step(source: Source, request: StepRequest): Promise<Step<Line>> {
     const { clock, fetchBytes = FETCH_BYTES } = this.#options;
     const isCommitted = this.#query.isolation === "read_committed";
-    const step: Step = {
+    const step: Step<Line> = {
       matches: [],
       hasDropped: false,
       next: request.from,
@@ -121,7 +133,7 @@ export class Scanner {
       skipped: null,
       failed: null,
     };
-    const kept = new KeptMatches(request);
+    const kept = new KeptMatches<KeptMatch<Line>>(request);
     const deadlineMs = clock.ticksMs() + STEP_MS;
     const expectedBytes = this.#filter === null ? request.countMax * EXPECTED_RECORD_BYTES : Infinity;
     let fetchedBytes = 0;
@@ -146,8 +158,8 @@ export class Scanner {
   async #examine(
     fetched: FetchedRecords,
     { to, countMax, keeps }: StepRequest,
-    step: Step,
-    kept: KeptMatches,
+    step: Step<Line>,
+    kept: KeptMatches<KeptMatch<Line>>,
     deadlineMs: number,
   ): Promise<void> {
     const { clock, sliceMs } = this.#options;
@@ -161,12 +173,16 @@ export class Scanner {
       const overMs = clock.ticksMs() - startMs - sliceMs;
       if (overMs > COSTLY_MS) await sleep(clock, overMs);
       if (run.found.length > countMax) kept.clear();
-      for (const record of run.found.splice(0).slice(-countMax)) {
-        kept.add(await this.#render({ record, producerId: producerOf(record.offset) }));
-        if (this.#isDue()) await this.#pause();
+      const found = run.found.splice(0).slice(-countMax);
+      for (let index = 0; index < found.length;) {
+        const { end, loading } = this.#renderSlice(found, index, producerOf, kept);
+        index = end;
+        if (loading !== null) await loading;
+        else if (this.#isDue()) await this.#pause();
         if (!kept.isFull) continue;
-        step.next = record.offset + 1;
-        step.lastTimestamp = record.timestamp;
+        const last = found[index - 1] as ConsumerRecord;
+        step.next = last.offset + 1;
+        step.lastTimestamp = last.timestamp;
         return;
       }
       await run.loading;
@@ -214,26 +230,43 @@ export class Scanner {
     return false;
   }
 
-  async #render({ record, producerId }: Candidate): Promise<KeptMatch> {
-    for (;;) {
-      try {
-        const line = recordLine(record, this.#decoder.annotate(record, this.#query.truncate), this.#query);
-        return { offset: record.offset, timestamp: record.timestamp, line, producerId };
-      } catch (cause) {
-        if (!(cause instanceof SchemaPending)) throw cause;
-        await cause.loaded;
+  /** Keeps records from `start` on, until the slice is over, the step is full, or a schema has to be loaded. */
+  #renderSlice(
+    found: readonly ConsumerRecord[],
+    start: number,
+    producerOf: (offset: number) => number | null,
+    kept: KeptMatches<KeptMatch<Line>>,
+  ): { end: number; loading: Promise<void> | null } {
+    let end = start;
+    try {
+      for (let bytes = 0; end < found.length && !kept.isFull; end++) {
+        if (bytes > CLOCK_BYTES) {
+          if (this.#isDue()) break;
+          bytes = 0;
+        }
+        const record = found[end] as ConsumerRecord;
+        const { offset, timestamp } = record;
+        const line = this.#renderer.render(record);
+        kept.add({ offset, timestamp, line, producerId: producerOf(offset) });
+        // A truncated line is short, although all of its record was decoded.
+        bytes += line.length + (record.key?.length ?? 0) + (record.value?.length ?? 0);
       }
+    } catch (cause) {
+      if (!(cause instanceof SchemaPending)) throw cause;
+      return { end, loading: cause.loaded };
     }
+    return { end, loading: null };
   }
 
-  async #withStates(source: Source, matches: readonly KeptMatch[]): Promise<Match[]> {
+  async #withStates(source: Source, matches: KeptMatch<Line>[]): Promise<Match<Line>[]> {
     const isCommitted = this.#query.isolation === "read_committed";
-    const asked = matches.flatMap(({ offset, producerId }) => (producerId === null ? [] : { offset, producerId }));
+    const asked = matches.filter((match): match is KeptMatch<Line> & Transactional => match.producerId !== null);
+    if (asked.length === 0) return matches;
     const states = isCommitted ? null : await transactionStates(source, asked, () => this.#pause());
     return matches.map(({ offset, timestamp, line, producerId }) => ({
       offset,
       timestamp,
-      line: producerId === null ? line : withTransaction(line, states?.get(offset) ?? "committed"),
+      line: producerId === null ? line : this.#renderer.withState(line, states?.get(offset) ?? "committed"),
     }));
   }
 
@@ -254,7 +287,7 @@ export class Scanner {
 interface Run {
   readonly fetched: FetchedRecords;
   readonly to: number;
-  readonly step: Step;
+  readonly step: Step<Sized>;
   records: ConsumerRecord[];
   index: number;
   readonly found: ConsumerRecord[];
@@ -290,7 +323,7 @@ const tallyOf = ({ partition, offset }: ConsumerRecord, reason: string): Tally =
 });
 
 /** The first or the last matches that fit the limits of a request. */
-export class KeptMatches<Item extends Match = KeptMatch> {
+export class KeptMatches<Item extends Match<Sized>> {
   readonly matches: Item[] = [];
   hasDropped = false;
   readonly #request: Pick<StepRequest, "countMax" | "bytesMax" | "keeps">;

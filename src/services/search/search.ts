@@ -10,21 +10,29 @@ import { findLeaders, type LeaderOf } from "../../client/partition-leaders.ts";
 import type { Source } from "./batches.ts";
 import { cursorOf, END, offsetsOf } from "./cursor.ts";
 import { SearchAborted, searchLimits } from "./limits.ts";
+import type { Sized } from "./match-formats.ts";
 import { PartitionScan } from "./partition-scan.ts";
 import { added, type Step, type StepRequest } from "./scanner.ts";
 import type { SearchProgress, SearchQuery, SearchSummary, Tally } from "./types.ts";
 
-export interface SearchOptions {
+export interface MatchLimits {
+  readonly pendingBytes: number;
+  readonly stepMatches: number;
+}
+
+export interface SearchOptions<Line extends Sized = string> {
   readonly client: Client;
   readonly topic: string;
   readonly topicId: string;
   readonly partitionCount: number;
   readonly query: SearchQuery;
   readonly signal: AbortSignal;
+  /** Default: those of `searchLimits`, which suit a search that shares a node. */
+  readonly limits?: MatchLimits;
   /** Whether the name now belongs to another topic than when the search began. @throws KafkaError */
   isRecreated(): boolean | Promise<boolean>;
   /** Runs a step, here or at the leader. @throws KafkaError, with `waitMs` if the caller is throttled */
-  step(source: Source, request: StepRequest): Promise<Step>;
+  step(source: Source, request: StepRequest): Promise<Step<Line>>;
 }
 
 const THROTTLE_WAIT_MS_MAX = 1_000;
@@ -33,10 +41,11 @@ const PARTITIONS_PER_REQUEST = 500;
 const PARTITIONS_PER_STEP = 50;
 const ROUND_MS = 200;
 
-export class Search {
-  readonly #options: SearchOptions;
+export class Search<Line extends Sized = string> {
+  readonly #limits: MatchLimits;
+  readonly #options: SearchOptions<Line>;
   readonly #isBackward: boolean;
-  readonly #scans: PartitionScan[] = [];
+  readonly #scans: PartitionScan<Line>[] = [];
   /** Of every partition that the query asks for. */
   readonly #origins = new Map<number, number>();
   #deletedRecords = 0;
@@ -53,14 +62,15 @@ export class Search {
   #failed: Tally | null = null;
 
   /** Fixes the offsets to read: later records are not searched. @throws KafkaError, also if no partition is readable */
-  static async open(options: SearchOptions): Promise<Search> {
+  static async open<Line extends Sized>(options: SearchOptions<Line>): Promise<Search<Line>> {
     const search = new Search(options);
     await search.#open();
     return search;
   }
 
-  private constructor(options: SearchOptions) {
+  private constructor(options: SearchOptions<Line>) {
     this.#options = options;
+    this.#limits = options.limits ?? searchLimits;
     this.#isBackward = options.query.direction === "backward";
     this.#reader = new BoundedReader(
       options.client,
@@ -69,7 +79,7 @@ export class Search {
   }
 
   /** Yields the lines of the matches after each round of steps, so also none. @throws KafkaError */
-  async *run(): AsyncGenerator<string[]> {
+  async *run(): AsyncGenerator<Line[]> {
     let scans = this.#scans;
     while (!this.#isStopped) {
       scans = scans.filter((scan) => this.#isActive(scan)).sort(byRank);
@@ -131,7 +141,7 @@ export class Search {
     return cursorOf(this.#options.topicId, positions);
   }
 
-  #isActive(scan: PartitionScan): boolean {
+  #isActive(scan: PartitionScan<Line>): boolean {
     return scan.pending.length > 0 || !(scan.isRead || this.#unread.has(scan.partition));
   }
 
@@ -147,7 +157,7 @@ export class Search {
       this.#origins.set(partition, Math.min(END, given ?? (this.#isBackward ? END : 0)));
     }
     const count = Math.ceil(Math.min(query.limit ?? END, END) / all.length) + 1;
-    const bytes = searchLimits.pendingBytes / 2 / all.length;
+    const share = { count, countMax: this.#limits.stepMatches, bytes: this.#limits.pendingBytes / 2 / all.length };
     for (let waiting = all; waiting.length > 0 && !this.#options.signal.aborted;) {
       const again: number[] = [];
       let waitMs = 0;
@@ -166,7 +176,10 @@ export class Search {
             this.#deletedRecords += Math.max(0, start - cursor(partition));
           this.#origins.set(partition, origin);
           this.#totalOffsets += high - low;
-          this.#scans.push(new PartitionScan(partition, low, high, this.#isBackward, count, bytes));
+          // Nothing has to be merged, or left unread at a limit. So only its bytes limit a step.
+          const isWhole = all.length === 1 && !this.#isBackward && (query.limit ?? Infinity) >= high - low;
+          const own = isWhole ? { ...share, countMax: Infinity } : share;
+          this.#scans.push(new PartitionScan(partition, low, high, this.#isBackward, own));
         }
       }
       if (again.length > 0) await this.#options.client.sleep(waitMs);
@@ -185,7 +198,7 @@ export class Search {
   }
 
   /** Steps the first of the partitions that the next match waits for, one at a time at each leader. */
-  async #advance(sorted: readonly PartitionScan[]): Promise<void> {
+  async #advance(sorted: readonly PartitionScan<Line>[]): Promise<void> {
     const { client, topic } = this.#options;
     const { clock } = client.ports;
     const leaderOf = await client.retry(() => findLeaders(client, [{ topic, partition: 0 }]));
@@ -194,12 +207,12 @@ export class Search {
     const byLeader = Map.groupBy(behind, ({ partition }) => leaderOf({ topic, partition }));
     const deadlineMs = clock.ticksMs() + ROUND_MS;
     let waitMs = 0;
-    const stepAll = async (scans: PartitionScan[]): Promise<void> => {
+    const stepAll = async (scans: PartitionScan<Line>[]): Promise<void> => {
       for (const scan of scans.slice(0, Math.ceil(sorted.length / PARTITIONS_PER_STEP))) {
         if (this.#options.signal.aborted) return;
         const backoffMs = await this.#step(scan, leaderOf);
         waitMs = Math.max(waitMs, backoffMs);
-        if (backoffMs > 0 || clock.ticksMs() >= deadlineMs || this.#pendingBytes > searchLimits.pendingBytes) return;
+        if (backoffMs > 0 || clock.ticksMs() >= deadlineMs || this.#pendingBytes > this.#limits.pendingBytes) return;
       }
     };
     await Promise.all([...byLeader.values()].map(stepAll));
@@ -207,11 +220,11 @@ export class Search {
   }
 
   /** Returns how long to wait for the caller's quota. */
-  async #step(scan: PartitionScan, leaderOf: LeaderOf): Promise<number> {
+  async #step(scan: PartitionScan<Line>, leaderOf: LeaderOf): Promise<number> {
     const { client, topic, signal } = this.#options;
     const { partition, frontier } = scan;
     const request = scan.nextRequest();
-    const attempt = async (leaderId: number): Promise<Step> => {
+    const attempt = async (leaderId: number): Promise<Step<Line>> => {
       const step = await this.#options.step({ client, leaderId, topic, partition }, request);
       if (step.next > request.from) return step;
       throw new KafkaError("OFFSET_NOT_AVAILABLE", `The leader returned no records at offset ${request.from}.`);
@@ -236,7 +249,7 @@ export class Search {
     this.#skipped = added(this.#skipped, step.skipped);
     this.#failed = added(this.#failed, step.failed);
     scan.advance(step);
-    const isTooMuch = this.#pendingBytes > searchLimits.pendingBytes && scan.pending.length > 0;
+    const isTooMuch = this.#pendingBytes > this.#limits.pendingBytes && scan.pending.length > 0;
     if (isTooMuch && scan.rank > frontier) scan.forget();
     this.#pendingBytes += scan.pendingBytes;
     return 0;
@@ -252,18 +265,26 @@ export class Search {
   }
 
   /** Takes matches for as long as no partition can still have an earlier one. */
-  #take(all: readonly PartitionScan[]): string[] {
+  #take(all: readonly PartitionScan<Line>[]): Line[] {
     const scans = all.filter((scan) => this.#isActive(scan)).sort((a, b) => byRank(b, a));
-    const lines: string[] = [];
-    while (!this.#isStopped) {
-      const scan = scans.pop();
-      const match = scan?.pending.pop();
-      if (scan === undefined || match === undefined) break;
+    const lines: Line[] = [];
+    const countMax = this.#isStopped ? 0 : (this.#options.query.limit ?? Infinity) - this.#matches;
+    while (lines.length < countMax && scans.length > 0) {
+      let at = scans.length - 1;
+      const scan = scans[at] as PartitionScan<Line>;
+      const match = scan.pending.pop();
+      if (match === undefined) break;
       lines.push(match.line);
-      this.#matches++;
       this.#pendingBytes -= match.line.length;
-      if (this.#isActive(scan)) scans.splice(scans.findLastIndex((each) => byRank(each, scan) > 0) + 1, 0, scan);
+      if (!this.#isActive(scan)) {
+        scans.pop();
+        continue;
+      }
+      for (; at > 0 && byRank(scans[at - 1] as PartitionScan<Line>, scan) < 0; at--)
+        scans[at] = scans[at - 1] as PartitionScan<Line>;
+      scans[at] = scan;
     }
+    this.#matches += lines.length;
     return lines;
   }
 }
@@ -275,7 +296,7 @@ const isThrottled = (failure: unknown): failure is { readonly waitMs: number } =
   failure instanceof KafkaError && "waitMs" in failure;
 
 /** At the same rank, a match need not wait for unread records. */
-const byRank = (a: PartitionScan, b: PartitionScan): number =>
+const byRank = (a: PartitionScan<Sized>, b: PartitionScan<Sized>): number =>
   Number(a.rank > b.rank) - Number(a.rank < b.rank) ||
   Math.sign(b.pending.length) - Math.sign(a.pending.length) ||
   a.partition - b.partition;

@@ -9,7 +9,7 @@ import { until } from "../../harness/wait.ts";
 const original = { ...limits };
 let cluster = null;
 beforeAll(async () => {
-  Object.assign(limits, { connections: 3, reads: 2, passwordChecks: 2 });
+  Object.assign(limits, { connections: 3, reads: 2, passwordChecks: 2, waitingOfPrincipal: 1 });
   cluster = await startHttpCluster(1, {
     ...withUsers([]),
     "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256",
@@ -58,15 +58,15 @@ test("a connection beyond the limit is closed, and a closed one frees its place"
   limits.connections = original.connections;
 });
 
-test("reads beyond the limit get 429", async () => {
+test("reads beyond the limit wait their turn, and get 429 only when too many wait", async () => {
   await cluster.http[0]("POST /topics/t/records", { records: [{}] }, basic("admin"));
   using connection = open();
   const read = get("/topics/t/records");
-  expect(await connection.send(read, read, read)).toEqual([200, 200, 429]);
-  expect(await connection.send(read, read)).toEqual([200, 200]);
+  expect(await connection.send(read, read, read, read)).toEqual([200, 200, 200, 429]);
+  expect(await connection.send(read, read, read)).toEqual([200, 200, 200]);
 });
 
-test("password checks beyond the limit get 429, while a known password still works", async () => {
+test("password checks beyond those that may wait get 429, while a known password still works", async () => {
   const credential = {
     name: "sam",
     mechanism: 1,
@@ -77,8 +77,8 @@ test("password checks beyond the limit get 429, while a known password still wor
   const client = await cluster.client("admin");
   await client.sendToAny(AlterUserScramCredentials, { deletions: [], upsertions: [credential] });
   using connection = open();
-  const wrong = ["a", "b", "c"].map((password) => get("/session", basic("sam", password)));
+  const wrong = ["a", "b", "c", "d"].map((password) => get("/session", basic("sam", password)));
   expect(await connection.send(get("/session"))).toEqual([200]);
-  expect(await connection.send(...wrong, get("/session"))).toEqual([401, 401, 429, 200]);
-  expect(await connection.send(wrong[2])).toEqual([401]);
+  expect(await connection.send(...wrong, get("/session"))).toEqual([401, 401, 401, 429, 200]);
+  expect(await connection.send(wrong[3])).toEqual([401]);
 });

@@ -102,21 +102,24 @@ test("a stalled upload holds its bytes until it closes, and small requests go on
   await until(isAllFree);
 });
 
-test("a response counts until its client has read it", async () => {
+test("a response counts until its client has read it, and a read waits for that memory", async () => {
   const records = new Array(250).fill({ value: Buffer.alloc(20_000).toBase64() });
   expect((await call("POST /topics/zeros/records", { format: "base64", records })).status).toBe(200);
   lowerBudget();
   const path = "/topics/zeros/records?limit=1000";
+  let waiting = null;
   {
     // As text, the 5 MB of zero bytes take 30 MB: more than the kernel buffers.
     using slow = rawConnection(node);
     slow.socket.once("data", () => slow.socket.pause());
     expect(await slow.send(head(`GET /api/v1${path}`, []))).toBe(200);
-    expect((await call(`GET ${path}`)).status).toBe(429);
+    limits.waitMs = 60_000;
+    waiting = call(`GET ${path}`);
     expect((await small()).status).toBe(200);
+    limits.waitMs = 200;
+    expect((await call(`GET ${path}`)).status).toBe(429);
   }
-  await until(isAllFree);
-  expect((await call(`GET ${path}`)).body.records).toHaveLength(251);
+  expect((await waiting).body.records).toHaveLength(251);
   await until(isAllFree);
 });
 

@@ -26,8 +26,9 @@ export class LineSplitter {
   }
 
   /** The lines that end in this chunk, most of them views of it. */
-  *push(bytes: Uint8Array): Generator<Line> {
-    if (bytes.length === 0) return;
+  push(bytes: Uint8Array): Line[] {
+    const lines: Line[] = [];
+    if (bytes.length === 0) return lines;
     const chunk = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     const find = (byte: number, from: number): number => chunk.indexOf(byte, from) >>> 0; // none: beyond any chunk
     let start = this.#endedWithCr && chunk[0] === LF ? 1 : 0;
@@ -35,7 +36,7 @@ export class LineSplitter {
     let cr = endsAtCr ? find(CR, start) : Infinity;
     let lf = find(LF, start);
     for (let end = Math.min(cr, lf); end < chunk.length; end = Math.min(cr, lf)) {
-      yield this.#content(this.#finish(chunk.subarray(start, end)), true);
+      lines.push(this.#content(this.#finish(chunk.subarray(start, end)), true));
       start = end === cr && lf === cr + 1 ? end + 2 : end + 1;
       if (cr < start) cr = find(CR, start);
       if (lf < start) lf = find(LF, start);
@@ -44,6 +45,7 @@ export class LineSplitter {
     this.#pendingBytes += chunk.length - start;
     if (this.#pendingBytes > this.#lineBytesMax) this.#parts = [];
     else if (start < chunk.length) this.#parts.push(chunk.subarray(start));
+    return lines;
   }
 
   /** The last line, if it has no terminator. */

@@ -1,5 +1,6 @@
 /** The options and the loop that the console consumer and the console share consumer have in common. */
 
+import { ByteSink } from "../../../../base/byte-sink.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { ConsumerRecord } from "../../../client/requests/fetched-records.ts";
 import { namePattern } from "../../../common/config/spelling.ts";
@@ -7,7 +8,6 @@ import type { ToolContext } from "../../frame/context.ts";
 import { OutputClosed } from "../../frame/io.ts";
 import { type OptionSpecs, type OptionValues, ToolError } from "../../frame/tool.ts";
 import { exceptionPrefix } from "../common/java.ts";
-import { ByteSink } from "../formatters/byte-sink.ts";
 import type { Formatter } from "../formatters/default-formatter.ts";
 import { formatterOf } from "../formatters/formatter.ts";
 import { isSchemaFormatter, registryKeys } from "../formatters/schema-classes.ts";

@@ -1,6 +1,7 @@
 /** Kafka's DefaultMessageFormatter: the columns that the `print.*` properties choose. */
+
+import type { ByteSink } from "../../../../base/byte-sink.ts";
 import type { ConsumerRecord } from "../../../client/requests/fetched-records.ts";
-import type { ByteSink } from "./byte-sink.ts";
 import { deserializerOf } from "./deserializers.ts";
 
 export interface Formatter {

@@ -7,8 +7,17 @@ import { type TopicDescription, topicMetadata } from "../../../client/admin/topi
 import type { Client } from "../../../client/client.ts";
 import { similar } from "../../../common/config/spelling.ts";
 import type { SchemaDecoders } from "../../../services/search/decode/schemas.ts";
+import { hasFilters } from "../../../services/search/has-filters.ts";
+import {
+  asBytes,
+  asJson,
+  asViews,
+  type CopiedRecord,
+  type MatchFormat,
+  type Sized,
+} from "../../../services/search/match-formats.ts";
 import { Scanner } from "../../../services/search/scanner.ts";
-import { Search } from "../../../services/search/search.ts";
+import { type MatchLimits, Search } from "../../../services/search/search.ts";
 import type { SearchQuery, SearchSummary } from "../../../services/search/types.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { CommandFailed } from "../../frame/tool.ts";
@@ -16,6 +25,11 @@ import { type RegistryValues, schemasOf } from "./topic-registry.ts";
 
 /** Long, because nothing else runs in this process. It only has to notice Ctrl-C. */
 const SLICE_MS = 50;
+/** A step of a copy takes a whole batch of 1 MB, so that no batch is fetched and decompressed many times. */
+const COPY_LIMITS: MatchLimits = { pendingBytes: 64 << 20, stepMatches: 20_000 };
+const COPY_FETCH_BYTES = 1 << 20;
+/** Each partition can keep one decompressed batch in memory that its matches do not count. */
+const VIEWED_PARTITIONS_MAX = 32;
 
 /** Null if it does not exist. This creates no topic. @throws CommandFailed, KafkaError */
 export async function findTopic(client: Client, topic: string): Promise<TopicDescription | null> {
@@ -50,24 +64,54 @@ export async function openSearch(
   return search;
 }
 
-export async function searchTopic(
+interface SearchParts {
+  readonly schemas?: SchemaDecoders | null;
+  readonly signal?: AbortSignal;
+}
+
+/** Its matches are lines of JSON. */
+export function searchTopic(
   context: ToolContext,
   client: Client,
   topic: string,
   query: SearchQuery,
-  {
-    schemas = null,
-    signal = new AbortController().signal,
-  }: { schemas?: SchemaDecoders | null; signal?: AbortSignal } = {},
+  parts: SearchParts = {},
 ): Promise<Search> {
-  const scanner = await Scanner.create(topic, query, { clock: context.io.ports.clock, schemas, sliceMs: SLICE_MS });
+  return searchInFormat(asJson, context, client, topic, query, parts);
+}
+
+/** Its matches are the stored bytes, whatever `format` and `truncate` say. */
+export async function searchBytes(
+  context: ToolContext,
+  client: Client,
+  topic: string,
+  query: SearchQuery,
+  parts: SearchParts = {},
+): Promise<Search<CopiedRecord>> {
+  const sizes = { limits: COPY_LIMITS, fetchBytes: COPY_FETCH_BYTES };
+  const isDense = !hasFilters(query) && (await requireTopic(client, topic)).partitions.length <= VIEWED_PARTITIONS_MAX;
+  return searchInFormat(isDense ? asViews : asBytes, context, client, topic, query, { ...parts, ...sizes });
+}
+
+async function searchInFormat<Line extends Sized>(
+  format: MatchFormat<Line>,
+  context: ToolContext,
+  client: Client,
+  topic: string,
+  query: SearchQuery,
+  parts: SearchParts & { readonly limits?: MatchLimits; readonly fetchBytes?: number },
+): Promise<Search<Line>> {
+  const { schemas = null, signal = new AbortController().signal, ...sizes } = parts;
+  const { clock } = context.io.ports;
+  const scanner = await Scanner.inFormat(format, topic, query, { clock, schemas, sliceMs: SLICE_MS, ...sizes });
   const { topicId, partitions } = await requireTopic(client, topic);
   const isRecreated = async (): Promise<boolean> => {
     const now = (await client.retry(() => client.metadata([topic]))).topics[0];
     return now?.errorCode === 0 && now.topicId !== topicId;
   };
   const step = scanner.step.bind(scanner);
-  return Search.open({ client, topic, topicId, partitionCount: partitions.length, query, signal, step, isRecreated });
+  const partitionCount = partitions.length;
+  return Search.open({ client, topic, topicId, partitionCount, query, signal, step, isRecreated, ...sizes });
 }
 
 /** Such records do not match. */

@@ -188,7 +188,7 @@ async function follow(
     }
     const polled = await consumer.poll(isAtEnd ? Infinity : END_CHECK_MS, left);
     const end = onExit !== null && polled[0] !== undefined ? endOf(polled[0]) : Infinity;
-    const records = polled.filter(({ offset }) => offset < end);
+    const records = (polled.at(-1)?.offset ?? end) < end ? polled : polled.filter(({ offset }) => offset < end);
     await printer.print(records);
     left -= records.length;
   }

@@ -10,6 +10,9 @@ import { registryOptions, registryProperties } from "../common/topic-registry.ts
 import { findTopic } from "../common/topic-search.ts";
 import { separatorOf } from "./separator.ts";
 
+/** A request costs far more than a record. The producer splits a batch that is too large for the topic. */
+const BATCH_BYTES = 256 << 10;
+
 const specs = {
   ...connectionOptions,
   topic: {
@@ -45,7 +48,9 @@ export const command = tool({
   async run(options, context) {
     const { topic, partition, json } = options;
     const parse = recordParser(options);
-    const client = await context.connect(options, { defaults: [["client.id", "odradek-produce"]] });
+    const client = await context.connect(options, {
+      defaults: Object.entries({ "client.id": "odradek-produce", "batch.size": String(BATCH_BYTES) }),
+    });
     const known = await findTopic(client, topic);
     if (partition !== undefined && known?.partitions[partition] === undefined) {
       throw new ToolError(

@@ -2,13 +2,13 @@
 import { isUtf8 } from "node:buffer";
 import { printable } from "../../../../base/printable.ts";
 import type { ConsumerRecord } from "../../../client/requests/fetched-records.ts";
+import { JsonSink } from "../../../common/json/sink.ts";
 import { Decoder } from "../../../services/search/decode/decoder.ts";
 import { type SchemaDecoders, SchemaPending } from "../../../services/search/decode/schemas.ts";
 import { RecordSkipped } from "../../../services/search/limits.ts";
-import { recordLine } from "../../../services/search/record-line.ts";
+import { RecordLines } from "../../../services/search/record-line.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { CommandFailed } from "../../frame/tool.ts";
-import { ByteSink } from "../../kafka-scripts/formatters/byte-sink.ts";
 import type { TopicSchemas } from "../common/topic-registry.ts";
 
 export interface PrintFormat {
@@ -17,7 +17,11 @@ export interface PrintFormat {
   readonly keySeparator: string | undefined;
 }
 
-const NEWLINE = Buffer.from("\n");
+const NEWLINE = 0x0a;
+const CARRIAGE_RETURN = 0x0d;
+/** What `printable` escapes, other than tabs. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: several times as fast as the class \p{Cc}
+const CONTROL_CHARACTER = /[\0-\x08\x0b-\x1f\x7f-\x9f]/;
 
 export class RecordPrinter {
   readonly #context: ToolContext;
@@ -26,7 +30,10 @@ export class RecordPrinter {
   /** Only for lines of JSON, which carry their schemas. */
   readonly #exported: TopicSchemas | null;
   readonly #decoder: Decoder;
-  readonly #sink = new ByteSink();
+  readonly #lines: RecordLines;
+  readonly #isTerminal: boolean;
+  readonly #keySeparator: Uint8Array | null;
+  readonly #sink = new JsonSink();
 
   /** Without `schemas`, records are printed as they are stored. */
   constructor(context: ToolContext, topic: string, schemas: TopicSchemas | null, format: PrintFormat) {
@@ -35,65 +42,86 @@ export class RecordPrinter {
     this.#schemas = schemas && withoutSkipping(schemas);
     this.#exported = format.json ? schemas : null;
     this.#decoder = new Decoder(topic, {}, this.#schemas);
+    this.#lines = new RecordLines({ topic });
+    this.#isTerminal = context.io.isTerminal.stdout;
+    this.#keySeparator = format.keySeparator === undefined ? null : Buffer.from(format.keySeparator);
   }
 
   /** Resolves once they are written. A record is printed whole or not at all. @throws CommandFailed, OutputClosed */
   async print(records: readonly ConsumerRecord[]): Promise<void> {
-    const sink = this.#sink;
     try {
       for (let index = 0; index < records.length;) {
-        const start = sink.length;
-        try {
-          const adding = this.#add(records[index] as ConsumerRecord);
-          if (adding !== null) await adding;
-          index++;
-        } catch (cause) {
-          sink.length = start;
-          if (!(cause instanceof SchemaPending)) throw cause;
-          await cause.loaded;
-        }
+        const { end, waiting } = this.#addFrom(records, index);
+        index = end;
+        if (waiting !== null) await waiting;
       }
     } finally {
-      this.#context.io.write(sink.take());
+      this.#context.io.write(this.#sink.take());
       await this.#context.io.flush();
     }
   }
 
-  /** Null unless it has to wait for the text of a schema. */
-  #add(record: ConsumerRecord): Promise<void> | null {
-    const { json, keySeparator } = this.#format;
+  /** Adds records until one has to wait for a schema. The next one to add is at `end`. */
+  #addFrom(records: readonly ConsumerRecord[], start: number): { end: number; waiting: Promise<void> | null } {
     const sink = this.#sink;
-    if (json) {
-      const line = recordLine(record, this.#schemas === null ? {} : this.#decoder.annotate(record), {});
-      if (this.#exported?.hasNew()) return this.#addWithSchemas(this.#exported, line);
-      this.#text(line);
-    } else {
-      if (keySeparator !== undefined) {
-        this.#part(record, "key");
-        sink.text(keySeparator);
+    let index = start;
+    let wholeLength = sink.length;
+    try {
+      for (; index < records.length; index++) {
+        const record = records[index] as ConsumerRecord;
+        const waiting = this.#format.json ? this.#addJson(record) : this.#addPlain(record);
+        if (waiting !== null) return { end: index + 1, waiting };
+        sink.byte(NEWLINE);
+        wholeLength = sink.length;
       }
-      this.#part(record, "value");
+    } catch (cause) {
+      sink.length = wholeLength;
+      if (!(cause instanceof SchemaPending)) throw cause;
+      return { end: index, waiting: cause.loaded };
     }
-    sink.bytes(NEWLINE);
+    return { end: index, waiting: null };
+  }
+
+  /** Null unless it has to wait for the text of a schema. */
+  #addJson(record: ConsumerRecord): Promise<void> | null {
+    const annotations = this.#schemas === null ? null : this.#decoder.annotate(record);
+    if (this.#exported?.hasNew()) return this.#addWithSchemas(this.#exported, this.#lines.text(record, annotations));
+    if (this.#isTerminal) this.#text(this.#lines.text(record, annotations));
+    else this.#lines.write(this.#sink, record, annotations);
+    return null;
+  }
+
+  #addPlain(record: ConsumerRecord): null {
+    if (this.#keySeparator !== null) {
+      this.#part(record, record.key, "key");
+      this.#sink.bytes(this.#keySeparator);
+    }
+    this.#part(record, record.value, "value");
     return null;
   }
 
   async #addWithSchemas(schemas: TopicSchemas, line: string): Promise<void> {
     this.#text(await schemas.withSchemas(line));
-    this.#sink.bytes(NEWLINE);
+    this.#sink.byte(NEWLINE);
   }
 
   /** A pipe gets the stored bytes unless they have a schema. Only a terminal gets a guess of their format. */
-  #part(record: ConsumerRecord, part: "key" | "value"): void {
-    const bytes = record[part];
+  #part(record: ConsumerRecord, bytes: Uint8Array | null, part: "key" | "value"): void {
     const decoded = bytes === null ? "null" : this.#schemas?.decode(record, part)?.text;
     if (decoded !== undefined) this.#text(decoded);
-    else if (this.#context.io.isTerminal.stdout) this.#text(this.#decoder[part](record)?.text ?? asText(bytes));
-    else this.#sink.bytes(bytes as Uint8Array);
+    else if (!this.#isTerminal || this.#isSafeText(record, bytes as Uint8Array, part))
+      this.#sink.bytes(bytes as Uint8Array);
+    else this.#text(this.#decoder[part](record)?.text ?? asText(bytes));
+  }
+
+  /** A carriage return is plain text, but a terminal acts on it. */
+  #isSafeText(record: ConsumerRecord, bytes: Uint8Array, part: "key" | "value"): boolean {
+    return this.#decoder.isPlain(record, bytes, part) && !bytes.includes(CARRIAGE_RETURN);
   }
 
   #text(text: string): void {
-    this.#sink.text(this.#context.io.isTerminal.stdout ? text.split("\t").map(printable).join("\t") : text);
+    const needsEscapes = this.#isTerminal && CONTROL_CHARACTER.test(text);
+    this.#sink.text(needsEscapes ? text.split("\t").map(printable).join("\t") : text);
   }
 }
 

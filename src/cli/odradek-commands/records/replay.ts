@@ -2,16 +2,25 @@
 import { printable } from "../../../../base/printable.ts";
 import { counted } from "../../../../base/text.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
+import type { NewRecord, RecordHeader } from "../../../../protocol/records/builder.ts";
 import { describeConfigs } from "../../../client/admin/configs.ts";
 import { partitionsOf } from "../../../client/admin/topics.ts";
 import type { Client } from "../../../client/client.ts";
 import { isRetriable } from "../../../client/errors.ts";
+import type { Producer } from "../../../client/producer/producer.ts";
 import { decodeText } from "../../../common/files/encoding.ts";
 import type { RegistryClient } from "../../../common/schemas/codec/registry-client.ts";
-import { parseRecordFile, type Replayed, replayed } from "../../../services/replay/record-file.ts";
+import {
+  bytesOf,
+  type Content,
+  parseRecordFile,
+  type Replayed,
+  requireUnmasked,
+} from "../../../services/replay/record-file.ts";
 import { expiringCount, newTally, ReplayCancelled, replay, tallyText } from "../../../services/replay/replay.ts";
 import type { OutgoingRecord, ReplayTarget } from "../../../services/replay/target.ts";
 import { CURSOR_PATTERN, offsetsOf, rewound } from "../../../services/search/cursor.ts";
+import type { CopiedRecord } from "../../../services/search/match-formats.ts";
 import type { Search } from "../../../services/search/search.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { CommandFailed, connectionOptions, jsonOption, type OptionValues, ToolError, tool } from "../../frame/tool.ts";
@@ -20,11 +29,13 @@ import { acknowledgedProducer } from "../common/acknowledged-producer.ts";
 import { openTransactionWarner } from "../common/open-transactions.ts";
 import { filterOptions, filterQuery } from "../common/search-filters.ts";
 import { registryOf, registryOptions, schemasOf } from "../common/topic-registry.ts";
-import { filterWarning, findTopic, requireTopic, searchGap, searchTopic } from "../common/topic-search.ts";
+import { filterWarning, findTopic, requireTopic, searchBytes, searchGap } from "../common/topic-search.ts";
 
 /** A larger replay is read and sent in parts of this size. */
 const PART_RECORDS = 100_000;
 const PART_LENGTH = 64 << 20;
+/** The records that are sent together then take one request. */
+const BATCH_BYTES = 256 << 10;
 
 const specs = {
   ...connectionOptions,
@@ -53,7 +64,9 @@ export const command = tool({
   actions: ["topic", "file"],
   async run(options, context) {
     const { to, "dry-run": isDryRun } = options;
-    const client = await context.connect(options, { defaults: [["client.id", "odradek-replay"]] });
+    const client = await context.connect(options, {
+      defaults: Object.entries({ "client.id": "odradek-replay", "batch.size": String(BATCH_BYTES) }),
+    });
     const file = options.file === undefined ? null : await readFile(options, context);
     const interrupt = new AbortController();
     const signalExitCode = onInterrupt(context, () => interrupt.abort());
@@ -71,6 +84,7 @@ export const command = tool({
       includesUncommitted: false,
       isFromFile: file !== null,
       isDryRun,
+      keyMemory: { newest: null },
     };
     const tally = newTally();
     const stop = (reason: string): never => {
@@ -127,7 +141,7 @@ interface Position {
 }
 
 interface Part {
-  readonly records: readonly Replayed[];
+  readonly records: readonly Replayed<Content>[];
   /** Of each record, if they are from a topic. */
   readonly positions: readonly Position[];
   readonly isLast: boolean;
@@ -150,15 +164,15 @@ async function openSource(
   options: Options,
   signal: AbortSignal,
   context: ToolContext,
-): Promise<Search> {
+): Promise<Search<CopiedRecord>> {
   const { topic = "", after: cursor, filter, key, text, regex } = options;
   if (cursor !== undefined && !new RegExp(CURSOR_PATTERN).test(cursor)) {
     throw new ToolError("--after takes the cursor that an earlier replay has printed.");
   }
-  const query = { ...filterQuery(options, context), isolation: "read_committed", format: "base64" } as const;
+  const query = { ...filterQuery(options, context), isolation: "read_committed" } as const;
   const decodes = (filter ?? key ?? text ?? regex) !== undefined;
   const schemas = decodes ? await schemasOf(options, context, async () => client) : null;
-  return searchTopic(
+  return searchBytes(
     context,
     client,
     topic,
@@ -168,27 +182,26 @@ async function openSource(
 }
 
 /** Nothing more is sent once a record could not be read, because later records of its key would overtake it. */
-async function* partsOf(search: Search, stop: (reason: string) => never): AsyncGenerator<Part> {
-  let positions: Position[] = [];
-  let records: Replayed[] = [];
+async function* partsOf(search: Search<CopiedRecord>, stop: (reason: string) => never): AsyncGenerator<Part> {
+  let records: CopiedRecord[] = [];
   let length = 0;
   const take = (isLast: boolean): Part => {
     const gap = searchGap(search.summary);
     if (gap !== null) stop(gap);
-    const taken = { records, positions, isLast };
-    [records, positions, length] = [[], [], 0];
+    const taken = { records, positions: records, isLast };
+    [records, length] = [[], 0];
     return taken;
   };
-  for await (const lines of search.run()) {
-    for (const line of lines) {
-      length += line.length;
-      try {
-        const match = JSON.parse(line);
-        records.push(replayed(match));
-        positions.push({ partition: match.partition, offset: match.offset });
-      } catch (cause) {
-        stop(`A record cannot be sent: ${(cause as Error).message}.`);
-      }
+  const add = (record: CopiedRecord): void => {
+    for (const header of record.headers) requireUnmasked(header);
+    length += record.length;
+    records.push(record);
+  };
+  for await (const found of search.run()) {
+    try {
+      found.forEach(add);
+    } catch (cause) {
+      stop(`A record cannot be sent: ${(cause as Error).message}.`);
     }
     if (records.length >= PART_RECORDS || length >= PART_LENGTH) yield take(false);
   }
@@ -198,7 +211,7 @@ async function* partsOf(search: Search, stop: (reason: string) => never): AsyncG
 async function checkExpiry(
   client: Client,
   topic: string,
-  records: readonly Replayed[],
+  records: readonly Replayed<Content>[],
   stop: (reason: string) => never,
 ): Promise<void> {
   const entries = (await describeConfigs(client, "topic", [topic])).get(topic) ?? [];
@@ -216,7 +229,7 @@ async function targetOf(
   options: Options,
   signal: AbortSignal,
   context: ToolContext,
-): Promise<ReplayTarget> {
+): Promise<ReplayTarget<Content>> {
   const name = options.to;
   let opened: Promise<RegistryClient | null> | undefined;
   const registry = (): Promise<RegistryClient | null> => {
@@ -225,17 +238,6 @@ async function targetOf(
   };
   const { partitions } = await requireTopic(client, name);
   const producer = await acknowledgedProducer(client, name, context);
-  const bytes = (base64: string | null): Buffer | null => (base64 === null ? null : Buffer.from(base64, "base64"));
-  const send = ({ key, value, headers, partition, timestamp }: OutgoingRecord): Promise<Error | null> =>
-    new Promise((resolve) => {
-      const record = {
-        timestamp: timestamp ?? client.ports.clock.nowMs(),
-        key: bytes(key),
-        value: bytes(value),
-        headers: headers.map((header) => ({ key: header.key, value: bytes(header.value) })),
-      };
-      producer.send(name, record, resolve, partition);
-    });
   return {
     name,
     partitions: partitions.length,
@@ -243,14 +245,15 @@ async function targetOf(
     setStatus: (text) => context.progress(text === "" ? null : text),
     async search(query, until, onRecord) {
       try {
-        const search = await searchTopic(
+        const search = await searchBytes(
           context,
           client,
           name,
           { ...query, isolation: "read_committed" },
           { signal: until },
         );
-        for await (const lines of search.run()) for (const line of lines) onRecord(JSON.parse(line));
+        const report = ({ key, partition }: CopiedRecord): void => onRecord({ key: key?.toBase64(), partition });
+        for await (const found of search.run()) found.forEach(report);
         return search.summary.stopped === "end";
       } catch (failure) {
         if (failure instanceof KafkaError && failure.error === "TOPIC_AUTHORIZATION_FAILED") return false;
@@ -268,11 +271,13 @@ async function targetOf(
     },
     async recordAt(topic, partition, offset) {
       if (partition >= ((await findTopic(client, topic))?.partitions.length ?? 0)) return null;
-      const query = { partition, offset, limit: 1, format: "base64", isolation: "read_uncommitted" } as const;
-      const search = await searchTopic(context, client, topic, query, { signal });
-      const [line = "{}"] = (await Array.fromAsync(search.run())).flat();
-      const found = JSON.parse(line);
-      if (found.offset === offset) return replayed(found);
+      const query = { partition, offset, limit: 1, isolation: "read_uncommitted" } as const;
+      const search = await searchBytes(context, client, topic, query, { signal });
+      const [found] = (await Array.fromAsync(search.run())).flat();
+      if (found?.offset === offset) {
+        found.headers.forEach(requireUnmasked);
+        return found;
+      }
       const gap = searchGap(search.summary);
       if (gap !== null) throw new Error(gap);
       return null;
@@ -284,11 +289,46 @@ async function targetOf(
       return { mismatch, skipped: 0 };
     },
     async produce(records) {
-      const failures = await Promise.all(records.map(send));
+      const failures = await sendAll(producer, name, records, client.ports.clock.nowMs());
+      if (failures.every((each) => each === null)) return failures;
       // A record that has timed out may be stored all the same.
       const unknown = failures.find((each) => each !== null && !(each instanceof KafkaError && !isRetriable(each)));
       if (unknown) throw unknown;
       return failures.map((each) => each?.message ?? null);
     },
+  };
+}
+
+/** Resolves with each record's failure, or null. */
+function sendAll(
+  producer: Producer,
+  topic: string,
+  records: readonly OutgoingRecord<Content>[],
+  nowMs: number,
+): Promise<(Error | null)[]> {
+  const { promise, resolve } = Promise.withResolvers<(Error | null)[]>();
+  const failures = new Array<Error | null>(records.length).fill(null);
+  let pendingCount = records.length;
+  records.forEach((record, index) => {
+    const onDelivery = (failure: Error | null): void => {
+      failures[index] = failure;
+      if (--pendingCount === 0) resolve(failures);
+    };
+    producer.send(topic, newRecord(record, nowMs), onDelivery, record.partition);
+  });
+  return promise;
+}
+
+const NO_HEADERS: readonly RecordHeader[] = [];
+
+const bytesOrNull = (content: Content | null): Uint8Array | null => (content === null ? null : bytesOf(content));
+
+function newRecord({ key, value, headers, timestamp }: OutgoingRecord<Content>, nowMs: number): NewRecord {
+  return {
+    timestamp: timestamp ?? nowMs,
+    key: bytesOrNull(key),
+    value: bytesOrNull(value),
+    headers:
+      headers.length === 0 ? NO_HEADERS : headers.map((each) => ({ key: each.key, value: bytesOrNull(each.value) })),
   };
 }

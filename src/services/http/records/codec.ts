@@ -1,10 +1,18 @@
-/** Copies fetched records, and renders them as JSON. */
+/**
+ * Keeps fetched records until they are sent as JSON. Where the request holds the fetch response, small records stay
+ * views of it. Otherwise a small record is kept as its line. A large one is kept as bytes and rendered in pieces,
+ * because its line can be six times as long, and would take more than a time slice.
+ */
 import { isUtf8 } from "node:buffer";
 import { free } from "../../../../base/free-buffer.ts";
+import { atOnce, type Steps } from "../../../../base/slices.ts";
 import type { ConsumerRecord } from "../../../client/requests/fetched-records.ts";
 import { limits } from "../../../common/http/limits.ts";
+import type { Reservation } from "../../../common/http/memory.ts";
 import type { Pieces } from "../../../common/http/response.ts";
 import { JsonReader } from "../../../common/json/reader.ts";
+import { JsonSink } from "../../../common/json/sink.ts";
+import { characterStart, membersOf, RecordLines } from "../../search/record-line.ts";
 import type { Annotations } from "../../search/types.ts";
 import type { RecordFormat, RecordsQuery } from "../api-types.ts";
 
@@ -15,19 +23,27 @@ interface Field {
   readonly isText: boolean;
 }
 
-/** It has bytes of its own: a view would keep a whole fetch response or decompressed batch in memory. */
+interface Fields {
+  readonly key: Field | null;
+  readonly value: Field | null;
+  readonly headers: readonly { readonly key: string; readonly value: Field | null }[];
+}
+
 export interface KeptRecord {
   readonly partition: number;
   readonly offset: number;
   readonly timestamp: number;
-  readonly key: Field | null;
-  readonly value: Field | null;
-  readonly headers: readonly { readonly key: string; readonly value: Field | null }[];
   /** As `sizeOf` counts it, and the decoded texts. */
   readonly size: number;
   /** Null unless it is transactional. */
   readonly producerId: number | null;
+  /** What it counts toward the budget. */
+  memoryBytes: number;
   annotations: Annotations | null;
+  /** Its views keep a whole fetch response or decompressed batch in memory. Null once it is detached. */
+  fetched: ConsumerRecord | null;
+  /** Once it is detached: its line without the annotations, or its bytes. */
+  content: string | Fields | null;
 }
 
 /** About what a header costs in a JSON response besides its key and value. */
@@ -35,56 +51,121 @@ const HEADER_OVERHEAD_BYTES = 40;
 /** About what the objects of a kept record take in memory, and those of a header. */
 const KEPT_RECORD_BYTES = 500;
 const KEPT_HEADER_BYTES = 200;
+/** The objects of a record that is kept as its line. */
+const LINE_OVERHEAD_BYTES = 150;
 /** Rendered as one piece, which escapes make up to six times as long. A multiple of 3, for base64. */
 const PIECE_BYTES = 8_190;
 
 export function sizeOf({ key, value, headers }: ConsumerRecord, fieldBytesMax = Infinity): number {
-  const size = (bytes: Uint8Array | null): number => Math.min(bytes?.length ?? 0, fieldBytesMax);
-  let total = size(key) + size(value);
-  for (const header of headers) total += HEADER_OVERHEAD_BYTES + Buffer.byteLength(header.key) + size(header.value);
+  let total = fieldSize(key, fieldBytesMax) + fieldSize(value, fieldBytesMax);
+  for (const header of headers)
+    total += HEADER_OVERHEAD_BYTES + Buffer.byteLength(header.key) + fieldSize(header.value, fieldBytesMax);
   return total;
 }
 
-export const memoryOf = ({ size, headers }: KeptRecord): number =>
-  KEPT_RECORD_BYTES + size + KEPT_HEADER_BYTES * headers.length;
+const fieldSize = (bytes: Uint8Array | null, bytesMax: number): number =>
+  bytes === null ? 0 : Math.min(bytes.length, bytesMax);
 
-export function keep(
-  record: ConsumerRecord,
-  { format, truncate = Infinity }: RecordsQuery,
-  producerId: number | null,
-  annotations: Annotations | null,
-): KeptRecord {
+export const isSmall = ({ size }: KeptRecord): boolean => size <= PIECE_BYTES;
+
+/** It is empty whenever rendering is suspended, so all requests share it. */
+const sink = new JsonSink();
+
+export class RecordKeeper {
+  readonly #query: RecordsQuery;
+  readonly #memory: Reservation;
+  readonly #lines: RecordLines;
+
+  constructor(query: RecordsQuery, memory: Reservation) {
+    const { format, truncate } = query;
+    this.#query = query;
+    this.#memory = memory;
+    this.#lines = new RecordLines({ format, truncate, isJson: (bytes) => atOnce(isJson(bufferOf(bytes))) });
+  }
+
+  /** Null if the budget has no room for it. */
+  keep(fetched: ConsumerRecord, producerId: number | null, annotations: Annotations | null): KeptRecord | null {
+    const { partition, offset, timestamp, headers } = fetched;
+    const decodedSize = (annotations?.keyDecoded?.text.length ?? 0) + (annotations?.valueDecoded?.text.length ?? 0);
+    const size = sizeOf(fetched, this.#query.truncate) + decodedSize;
+    const memoryBytes = KEPT_RECORD_BYTES + size + KEPT_HEADER_BYTES * headers.length;
+    if (!this.#memory.tryAdd(memoryBytes)) return null;
+    return { partition, offset, timestamp, size, producerId, memoryBytes, annotations, fetched, content: null };
+  }
+
+  /** Gives the record content of its own. */
+  detach(record: KeptRecord): void {
+    const fetched = record.fetched as ConsumerRecord;
+    record.fetched = null;
+    record.content = this.#lineOf(record, fetched) ?? fieldsOf(fetched, this.#query);
+  }
+
+  /** Each record as a `StoredRecord` on one line, with the text of `before` in front of it. */
+  *json(records: readonly KeptRecord[], before: (record: KeptRecord, index: number) => string): Pieces {
+    for (let index = 0; index < records.length;) {
+      index = this.#writeSmall(records, index, before);
+      const large = records[index];
+      if (large === undefined || !isInPieces(large)) {
+        yield sink.takeText();
+        continue;
+      }
+      yield sink.takeText() + before(large, index++);
+      yield* largeRecordJson(large, large.content as Fields, this.#query.format);
+    }
+  }
+
+  /** Fills the sink with a piece. Returns where to go on. */
+  #writeSmall(records: readonly KeptRecord[], start: number, before: (record: KeptRecord, index: number) => string) {
+    let index = start;
+    for (sink.length = 0; index < records.length && sink.length < PIECE_BYTES; index++) {
+      const record = records[index] as KeptRecord;
+      if (isInPieces(record)) break;
+      const { fetched, annotations } = record;
+      const line = record.content as string;
+      sink.text(before(record, index));
+      if (fetched !== null) this.#lines.write(sink, fetched, annotations);
+      else sink.text(annotations === null ? line : `${line.slice(0, -1)}${membersOf(annotations)}}`);
+    }
+    return index;
+  }
+
+  /** Null if the record is large, or its line would take much more memory than its bytes. */
+  #lineOf(record: KeptRecord, fetched: ConsumerRecord): string | null {
+    if (!isSmall(record)) return null;
+    const line = this.#lines.text(fetched, null);
+    // A string takes two bytes for each character unless all are Latin-1.
+    const extraBytes = Math.max(0, LINE_OVERHEAD_BYTES + 2 * line.length - record.memoryBytes);
+    if (extraBytes > 2 * record.memoryBytes || !this.#memory.tryAdd(extraBytes)) return null;
+    record.memoryBytes += extraBytes;
+    return line;
+  }
+}
+
+const isInPieces = ({ content }: KeptRecord): boolean => content !== null && typeof content !== "string";
+
+const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+
+function fieldsOf(record: ConsumerRecord, { format, truncate = Infinity }: RecordsQuery): Fields {
   const field = (bytes: Uint8Array | null): Field | null => {
     if (bytes === null) return null;
     const isText = format !== "base64" && isUtf8(bytes);
     const end = isText ? characterStart(bytes, truncate) : Math.min(bytes.length, truncate);
     return { bytes: Buffer.from(bytes.subarray(0, end)), originalSize: bytes.length, isText };
   };
-  const { partition, offset, timestamp } = record;
   const headers = record.headers.map(({ key, value }) => ({ key, value: field(value) }));
-  const decodedSize = (annotations?.keyDecoded?.text.length ?? 0) + (annotations?.valueDecoded?.text.length ?? 0);
-  const size = sizeOf(record, truncate) + decodedSize;
-  const [key, value] = [field(record.key), field(record.value)];
-  return { partition, offset, timestamp, key, value, headers, size, producerId, annotations };
+  return { key: field(record.key), value: field(record.value), headers };
 }
 
-export function freeRecord({ key, value }: KeptRecord): void {
-  if (key !== null) free(key.bytes);
-  if (value !== null) free(value.bytes);
-}
-
-/** The last position up to `at` that is not within a UTF-8 character. */
-function characterStart(bytes: Uint8Array, at: number): number {
-  let start = Math.min(at, bytes.length);
-  while (((bytes[start] ?? 0) & 0xc0) === 0x80) start--;
-  return start;
+export function freeRecord({ content }: KeptRecord): void {
+  if (content === null || typeof content === "string") return;
+  if (content.key !== null) free(content.key.bytes);
+  if (content.value !== null) free(content.value.bytes);
 }
 
 const isTruncated = (field: Field | null): boolean => field !== null && field.bytes.length < field.originalSize;
 
-/** A `StoredRecord`, on one line. */
-export function* recordJson(record: KeptRecord, format: RecordFormat = "text"): Pieces {
-  const { partition, offset, timestamp, key, value, headers } = record;
+function* largeRecordJson(record: KeptRecord, { key, value, headers }: Fields, format: RecordFormat = "text"): Pieces {
+  const { partition, offset, timestamp } = record;
   yield `{"partition":${partition},"offset":${offset},"timestamp":${timestamp},"key":`;
   yield* fieldJson(key, format, "keyEncoding");
   yield ',"value":';
@@ -99,8 +180,7 @@ export function* recordJson(record: KeptRecord, format: RecordFormat = "text"): 
   }
   const truncated = isTruncated(key) || isTruncated(value) || headers.some((each) => isTruncated(each.value));
   const sizes = `"keyBytes":${key?.originalSize ?? null},"valueBytes":${value?.originalSize ?? null}`;
-  const annotations = JSON.stringify(record.annotations ?? {}).slice(1, -1);
-  yield `],${sizes},"truncated":${truncated}${annotations && ","}${annotations}}`;
+  yield `],${sizes},"truncated":${truncated}${membersOf(record.annotations ?? {})}}`;
 }
 
 /** The value, and the member that names its encoding. JSON falls back to text, and text to base64. */
@@ -108,7 +188,7 @@ function* fieldJson(field: Field | null, format: RecordFormat, encodingName: str
   let encoding = format;
   if (field === null) {
     yield "null";
-  } else if (format === "json" && field.isText && !isTruncated(field) && (yield* isJson(field.bytes))) {
+  } else if (format === "json" && field.isText && !isTruncated(field) && (yield* withPauses(isJson(field.bytes)))) {
     // As stored, so that no number or member changes. In valid JSON a line break can only be whitespace.
     for (const text of textPieces(field.bytes)) yield text.replace(/[\r\n]/g, " ");
   } else {
@@ -118,16 +198,19 @@ function* fieldJson(field: Field | null, format: RecordFormat, encodingName: str
   yield `,"${encodingName}":"${encoding}"`;
 }
 
-function* isJson(bytes: Buffer): Generator<string, boolean, void> {
+function* withPauses<Result>(steps: Steps<Result>): Generator<string, Result, void> {
+  for (let step = steps.next(); ; step = steps.next()) {
+    yield "";
+    if (step.done) return step.value;
+  }
+}
+
+function* isJson(bytes: Buffer): Steps<boolean> {
   const reader = new JsonReader(bytes);
-  const steps = reader.skip();
   try {
-    for (let step = steps.next(); ; step = steps.next()) {
-      yield "";
-      if (!step.done) continue;
-      reader.expectEnd();
-      return step.value.depth <= limits.jsonDepth;
-    }
+    const { depth } = yield* reader.skip();
+    reader.expectEnd();
+    return depth <= limits.jsonDepth;
   } catch (cause) {
     if (cause instanceof SyntaxError) return false;
     throw cause;

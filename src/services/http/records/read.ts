@@ -4,9 +4,9 @@ import { bodyOf } from "../../../common/http/errors.ts";
 import { limits } from "../../../common/http/limits.ts";
 import type { Pieces } from "../../../common/http/response.ts";
 import { cursorOf } from "../../search/cursor.ts";
-import type { RecordFormat, Records } from "../api-types.ts";
-import { type KeptRecord, recordJson } from "./codec.ts";
-import { byTime, type Range, type Scanner } from "./scanner.ts";
+import type { Records } from "../api-types.ts";
+import type { KeptRecord } from "./codec.ts";
+import { byTime, type Range, type RoundOptions, rewind, type Scanner } from "./scanner.ts";
 
 interface Found {
   readonly records: KeptRecord[];
@@ -16,6 +16,8 @@ interface Found {
 /** The newest records are searched backward, in windows that grow from this many offsets. */
 const FIRST_WINDOW = 8;
 const FETCH_BYTES = 4 << 20;
+/** For each record of a page. A partition gets a quarter of a fetch, so this expects records of 256 bytes. */
+const EXPECTED_FETCH_BYTES = 1 << 10;
 
 /** Returns `Records` as JSON. @throws KafkaError */
 export async function readRecords(scanner: Scanner, topic: string): Promise<Pieces> {
@@ -36,22 +38,29 @@ export async function readRecords(scanner: Scanner, topic: string): Promise<Piec
     ...(unread.length > 0 && { unread }),
     ...(scanner.deleted.length > 0 && { deleted: scanner.deleted }),
   };
-  return pageJson(records, rest, query.format);
+  return pageJson(scanner, records, rest);
 }
 
-function* pageJson(records: readonly KeptRecord[], rest: Omit<Records, "records">, format?: RecordFormat): Pieces {
+function* pageJson({ keeper }: Scanner, records: readonly KeptRecord[], rest: Omit<Records, "records">): Pieces {
   yield '{"records":[';
-  for (const [index, record] of records.entries()) {
-    if (index > 0) yield ",";
-    yield* recordJson(record, format);
-  }
+  yield* keeper.json(records, (_, index) => (index === 0 ? "" : ","));
   yield `],${JSON.stringify(rest).slice(1)}`;
 }
 
-/** Reads rounds until the ranges end, the scan limit is reached, or `countLeft` is 0. @throws KafkaError */
-async function* rounds(scanner: Scanner, ranges: readonly Range[], countLeft: () => number) {
-  while (countLeft() > 0 && !scanner.isAtScanLimit && hasUnread(ranges) && !scanner.work.signal.aborted) {
-    const { records, hasMore, failure } = await scanner.round(ranges, { countMax: countLeft(), bytesMax: FETCH_BYTES });
+/**
+ * Reads rounds until the ranges end, the scan limit is reached, or `countLeft` is 0. `first` overrides options of the
+ * first round. @throws KafkaError
+ */
+async function* rounds(
+  scanner: Scanner,
+  ranges: readonly Range[],
+  countLeft: () => number,
+  first: Partial<RoundOptions> = {},
+) {
+  for (let overrides = first; countLeft() > 0 && !scanner.isAtScanLimit && hasUnread(ranges); overrides = {}) {
+    if (scanner.work.signal.aborted) break;
+    const options = { countMax: countLeft(), bytesMax: FETCH_BYTES, ...overrides };
+    const { records, hasMore, failure } = await scanner.round(ranges, options);
     if (failure !== null) throw failure;
     yield records;
     if (!hasMore) break;
@@ -73,13 +82,13 @@ function countThatFits(records: readonly KeptRecord[], limit: number): number {
 async function readForward(scanner: Scanner, ranges: readonly Range[], limit: number): Promise<Found> {
   let found: KeptRecord[] = [];
   const countLeft = () => (countThatFits(found, limit) < found.length ? 0 : limit - found.length);
-  for await (const round of rounds(scanner, ranges, countLeft)) found = found.concat(round);
+  // With several partitions, a smaller fetch would change which records are compared by time.
+  const isSmall = ranges.length === 1 && !scanner.hasFilter;
+  const fetchBytes = isSmall ? Math.min(FETCH_BYTES, limit * EXPECTED_FETCH_BYTES) : FETCH_BYTES;
+  for await (const round of rounds(scanner, ranges, countLeft, { keptMax: limit, fetchBytes, mayHold: true }))
+    found = found.concat(round);
   const records = byTime(found);
-  const byPartition = new Map(ranges.map((range) => [range.partition, range]));
-  for (const { partition, offset } of records.splice(countThatFits(records, limit))) {
-    const range = byPartition.get(partition) as Range;
-    range.offset = Math.min(range.offset, offset);
-  }
+  rewind(ranges, records.splice(countThatFits(records, limit)));
   if (!hasUnread(ranges)) return { records, stopped: "end" };
   return { records, stopped: records.length < limit && scanner.isAtScanLimit ? "scan-limit" : "limit" };
 }

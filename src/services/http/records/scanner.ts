@@ -13,6 +13,7 @@ import type { RequestWork } from "../../../common/http/work.ts";
 import { producersOf } from "../../search/batches.ts";
 import { END, offsetsOf } from "../../search/cursor.ts";
 import { SchemaPending } from "../../search/decode/schemas.ts";
+import { hasFilters } from "../../search/has-filters.ts";
 import { RecordSkipped } from "../../search/limits.ts";
 import { transactionStates } from "../../search/transactions.ts";
 import type { DeletedRecords, RecordsQuery, TopicPartition } from "../api-types.ts";
@@ -28,7 +29,7 @@ import {
   partitionsOf,
 } from "../kafka/partitions.ts";
 import type { Session } from "../kafka/session.ts";
-import { freeRecord, type KeptRecord, keep, memoryOf, sizeOf } from "./codec.ts";
+import { freeRecord, isSmall, type KeptRecord, RecordKeeper, sizeOf } from "./codec.ts";
 import type { RecordTests } from "./record-tests.ts";
 
 /** What is left to read of a partition: from `offset` to before `end`. */
@@ -50,11 +51,22 @@ export interface RoundOptions extends Pick<FetchOptions, "waitMs" | "signal"> {
   readonly countMax: number;
   /** Of each leader's response. The round ends when its records take twice as much memory. */
   readonly bytesMax: number;
+  /** Asks each leader for less than `bytesMax`. */
+  readonly fetchBytes?: number;
+  /** Of all partitions. The ranges move back to the later records, which are never rendered. */
+  readonly keptMax?: number;
+  /** The records may stay views of the responses, which are then held until `holdOnly` keeps no record. */
+  readonly mayHold?: boolean;
+}
+
+interface DecodeOptions extends Required<Pick<RoundOptions, "countMax" | "keptMax" | "mayHold">> {
+  readonly memoryMax: number;
 }
 
 /** Decoded in one round, so in one step at most. */
 const ROUND_RECORDS = 10_000;
 const ROUND_BYTES = 8 << 20;
+const DETACHED_BYTES_PER_STEP = 64 << 10;
 /** About what the ranges, offsets and fetch of one partition take in memory. */
 const PARTITION_BYTES = 1_000;
 
@@ -62,6 +74,7 @@ export class Scanner {
   readonly session: Session;
   readonly work: RequestWork;
   readonly query: RecordsQuery;
+  readonly keeper: RecordKeeper;
   /** The partitions that `open` could not get the offsets of. Their ranges are empty. */
   readonly offline = new Map<number, KafkaError>();
   /** What was deleted between a cursor and the start of its log. */
@@ -73,7 +86,10 @@ export class Scanner {
   #rounds = 0;
   /** What the request holds besides records. */
   #fixedBytes = 0;
+  /** The records that have buffers to free. */
   #held: KeptRecord[] = [];
+  /** The fetch responses that records are views of. */
+  #responses: Uint8Array[] = [];
   #tests: RecordTests | null = null;
   /** A schema that the next record needs. */
   #loading: Promise<void> | null = null;
@@ -85,6 +101,7 @@ export class Scanner {
     this.session = session;
     this.work = work;
     this.query = query;
+    this.keeper = new RecordKeeper(query, work.memory);
     this.#isCommitted = query.isolation !== "read_uncommitted";
   }
 
@@ -100,7 +117,8 @@ export class Scanner {
   async open(name: string): Promise<Range[]> {
     const { session, query } = this;
     session.require("READ", "TOPIC", name);
-    this.#tests = await (await import("./record-tests.ts")).recordTestsOf(session, name, query);
+    if (query.decode || hasFilters(query))
+      this.#tests = await (await import("./record-tests.ts")).recordTestsOf(session, name, query);
     await this.work.slices.turn();
     const topic = await describeTopic(session, name);
     const partitions = partitionsOf(topic, query.partition === undefined ? undefined : [query.partition]);
@@ -144,20 +162,22 @@ export class Scanner {
 
   /** Frees all records but these. */
   holdOnly(records: readonly KeptRecord[]): void {
-    const wanted = new Set(records);
+    const wanted = new Set(this.#held.length === 0 ? [] : records);
     for (const record of this.#held) if (!wanted.has(record)) freeRecord(record);
-    this.#held = [...records];
-    this.work.memory.set(records.reduce((sum, record) => sum + memoryOf(record), this.#fixedBytes));
+    this.#held = this.#held.filter((record) => wanted.has(record));
+    if (records.length === 0) this.#responses.splice(0).forEach(free);
+    this.work.memory.set(this.#fixedBytes + memoryOf(records) + lengthOf(this.#responses));
   }
 
   /** Fetches once and advances the ranges. The records count toward the memory budget until `holdOnly`. */
-  async round(ranges: readonly Range[], { countMax, bytesMax, ...wait }: RoundOptions): Promise<Round> {
+  async round(ranges: readonly Range[], roundOptions: RoundOptions): Promise<Round> {
+    const { countMax, bytesMax, fetchBytes = bytesMax, keptMax = Infinity, mayHold = false, ...wait } = roundOptions;
     const { memory, slices } = this.work;
     const unread = ranges.filter(({ offset, end }) => offset < end);
     // Only the first partition of a fetch is certain to get a batch, so they take turns.
     const first = this.#rounds++ % Math.max(1, unread.length);
     const ordered = [...unread.slice(first), ...unread.slice(0, first)];
-    const options = { ...wait, maxBytes: bytesMax, isCommitted: this.#isCommitted };
+    const options = { ...wait, maxBytes: fetchBytes, isCommitted: this.#isCommitted };
     const results = await fetchRecords(this.session, ordered, options);
     let fetchedBytes = 0;
     for (const each of results.values()) fetchedBytes += each instanceof KafkaError ? 0 : each.sizeBytes;
@@ -166,7 +186,7 @@ export class Scanner {
       throw outOfMemory();
     }
     const round = await slices
-      .run(this.#decode(ordered, results, countMax, memory.bytes + 2 * bytesMax))
+      .run(this.#decode(ordered, results, { countMax, keptMax, mayHold, memoryMax: memory.bytes + 2 * bytesMax }))
       .finally(() => memory.set(memory.bytes - fetchedBytes));
     await this.#markTransactions(ranges, round.records);
     const loading = this.#loading;
@@ -203,8 +223,7 @@ export class Scanner {
   *#decode(
     ranges: readonly Range[],
     results: Map<string, FetchedRecords | KafkaError>,
-    countMax: number,
-    memoryMax: number,
+    { countMax, keptMax, mayHold, memoryMax }: DecodeOptions,
   ): Steps<Round> {
     const { memory } = this.work;
     const recordsMax = this.scannedRecords + ROUND_RECORDS;
@@ -217,12 +236,12 @@ export class Scanner {
       memory.bytes < memoryMax &&
       this.#loading === null;
     const matches: KeptRecord[] = [];
+    const responses: Uint8Array[] = [];
     let hasMore = results.size < ranges.length;
     let failure: KafkaError | null = null;
     for (const range of ranges) {
       yield;
       const fetched = results.get(partitionName(range));
-      results.delete(partitionName(range));
       if (fetched instanceof KafkaError) failure ??= fetched;
       if (fetched === undefined || fetched instanceof KafkaError) continue;
       const { offset } = range;
@@ -238,9 +257,40 @@ export class Scanner {
         else throw unread;
       }
       hasMore ||= range.offset > offset;
-      fetched.buffers.forEach(free);
+      const [response, decompressed] = fetched.buffers;
+      if (decompressed !== undefined) free(decompressed);
+      responses.push(response as Uint8Array);
+      results.delete(partitionName(range));
     }
-    return { records: byTime(matches), hasMore, failure };
+    const records = byTime(matches);
+    if (records.length > keptMax) rewind(ranges, records.splice(keptMax));
+    const hasViews = records.some(({ fetched }) => fetched !== null);
+    if (mayHold && hasViews && lengthOf(responses) <= 2 * memoryOf(records) && records.every(isSmall)) {
+      this.#responses.push(...responses);
+      // The caller takes the fetched bytes out of the reservation again, so this does not grow it.
+      memory.set(memory.bytes + lengthOf(responses));
+      return { records, hasMore, failure };
+    }
+    for (let start = 0; start < records.length; yield) start = this.#detachSome(records, start);
+    responses.forEach(free);
+    return { records, hasMore, failure };
+  }
+
+  /** Returns where to go on. */
+  #detachSome(records: readonly KeptRecord[], start: number): number {
+    let index = start;
+    for (let bytes = 0; index < records.length && bytes < DETACHED_BYTES_PER_STEP; index++) {
+      const record = records[index] as KeptRecord;
+      this.#detach(record);
+      bytes += record.memoryBytes;
+    }
+    return index;
+  }
+
+  #detach(record: KeptRecord): void {
+    if (record.fetched === null) return;
+    this.keeper.detach(record);
+    if (typeof record.content !== "string") this.#held.push(record);
   }
 
   /** Returns whether there was a record. @throws KafkaError or SchemaPending, with the range before that record */
@@ -250,16 +300,17 @@ export class Scanner {
     range: Range,
     matches: KeptRecord[],
   ): boolean {
-    const [record] = fetched.read(1);
+    const record = fetched.read(1)[0];
     const isInRange = record !== undefined && record.offset < range.end;
     if (isInRange) {
       if (this.#passes(record)) {
         const { decode, truncate } = this.query;
         const annotations = decode ? (this.#tests as RecordTests).decoder.annotate(record, truncate) : null;
-        const kept = keep(record, this.query, producerOf(record.offset), annotations);
-        if (!this.work.memory.tryAdd(memoryOf(kept))) throw outOfMemory();
+        const kept = this.keeper.keep(record, producerOf(record.offset), annotations);
+        if (kept === null) throw outOfMemory();
+        // Only the response counts toward the budget, so a decompressed batch cannot wait for the end of the round.
+        if (!fetched.isInResponse) this.#detach(kept);
         matches.push(kept);
-        this.#held.push(kept);
       }
       this.scannedRecords++;
       this.#scannedBytes += sizeOf(record);
@@ -280,15 +331,28 @@ export class Scanner {
   }
 }
 
+const memoryOf = (records: readonly KeptRecord[]): number => records.reduce((sum, each) => sum + each.memoryBytes, 0);
+
+const lengthOf = (buffers: readonly Uint8Array[]): number => buffers.reduce((sum, { length }) => sum + length, 0);
+
+/** Moves each range back to the first of these records, which are left to a later read. */
+export function rewind(ranges: readonly Range[], records: readonly KeptRecord[]): void {
+  const byPartition = new Map(ranges.map((range) => [range.partition, range]));
+  for (const { partition, offset } of records) {
+    const range = byPartition.get(partition) as Range;
+    range.offset = Math.min(range.offset, offset);
+  }
+}
+
 /** Sorts by timestamp, but never against the offset order of a partition, which the input must have. */
 export function byTime(records: readonly KeptRecord[]): KeptRecord[] {
+  if (records.every(({ partition }) => partition === records[0]?.partition)) return [...records];
   const newest = new Map<number, number>();
-  return records
-    .map((record) => {
-      const time = Math.max(record.timestamp, newest.get(record.partition) ?? -Infinity);
-      newest.set(record.partition, time);
-      return { record, time };
-    })
-    .sort((a, b) => a.time - b.time)
-    .map(({ record }) => record);
+  const times = records.map(({ partition, timestamp }) => {
+    const time = Math.max(timestamp, newest.get(partition) ?? -Infinity);
+    newest.set(partition, time);
+    return time;
+  });
+  const order = times.map((_, index) => index).sort((a, b) => (times[a] as number) - (times[b] as number));
+  return order.map((index) => records[index] as KeptRecord);
 }

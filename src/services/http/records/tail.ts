@@ -4,10 +4,10 @@ import { errors, KafkaError } from "../../../../protocol/errors.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
 import { bodyOf, statusOf, TooManyRequests, unknownTopic } from "../../../common/http/errors.ts";
 import { type Pieces, write, writePieces } from "../../../common/http/response.ts";
-import { cursorOf, END } from "../../search/cursor.ts";
+import { cursorOf, END, MovingCursor } from "../../search/cursor.ts";
 import type { DeletedRecords } from "../api-types.ts";
 import { leaderOf, partitionsOf } from "../kafka/partitions.ts";
-import { type KeptRecord, recordJson } from "./codec.ts";
+import type { KeptRecord } from "./codec.ts";
 import type { Range, Scanner } from "./scanner.ts";
 
 export const EVENT_STREAM_TYPE = "text/event-stream; charset=utf-8";
@@ -98,10 +98,11 @@ export class Tail {
       for (const added of partitionsOf(topic).slice(ranges.length))
         ranges.push({ ...added, start: 0, offset: 0, end: Infinity });
     }
-    const before = new Map(ranges.map(({ partition, offset }) => [partition, { partition, offset }]));
+    const before = new MovingCursor(scanner.topicId, ranges);
     const isLocal = ranges.every((range) => leaderOf(session, range) === session.services.nodeId);
     const { records, hasMore, failure } = await scanner.round(ranges, {
       countMax: Infinity,
+      mayHold: true,
       bytesMax: FETCH_BYTES,
       waitMs: isLocal ? WAIT_MS : 0,
       signal: scanner.work.signal,
@@ -114,16 +115,16 @@ export class Tail {
     return hasMore;
   }
 
-  *#events(records: readonly KeptRecord[], positions: Map<number, { partition: number; offset: number }>): Pieces {
+  *#events(records: readonly KeptRecord[], cursor: MovingCursor): Pieces {
     this.#sentMs = this.#scanner.session.services.clock.ticksMs();
-    for (const [index, record] of records.entries()) {
-      const { partition, offset } = record;
-      positions.set(partition, { partition, offset: offset + 1 });
-      const hasId = positions.size <= IDS_UP_TO_PARTITIONS || index === records.length - 1;
-      yield hasId ? `id: ${cursorOf(this.#scanner.topicId, positions.values())}\ndata: ` : "data: ";
-      yield* recordJson(record, this.#scanner.query.format);
-      yield "\n\n";
-    }
+    const before = (record: KeptRecord, index: number): string => {
+      cursor.movePast(record);
+      const hasId = this.#ranges.length <= IDS_UP_TO_PARTITIONS || index === records.length - 1;
+      const start = hasId ? `id: ${cursor.text}\ndata: ` : "data: ";
+      return index === 0 ? start : `\n\n${start}`;
+    };
+    yield* this.#scanner.keeper.json(records, before);
+    yield "\n\n";
   }
 
   /** Retention or a truncation has passed a position. */

@@ -16,16 +16,19 @@ import { openSchemas } from "../records/decoders.ts";
 import { produceRecords } from "../records/produce.ts";
 import { scanBody } from "../records/produce-body.ts";
 import type { RecordResult } from "../records/produce-results.ts";
-import { readRecords } from "../records/read.ts";
+import { sendPage } from "../records/read-turn.ts";
 import { Scanner } from "../records/scanner.ts";
 import { EVENT_STREAM_TYPE, Tail } from "../records/tail.ts";
 import { bytesOf } from "../requests/parameters.ts";
 import { flag, INT32_MAX, integer, object, oneOf, text } from "../requests/schemas.ts";
 import type { ScanSupport } from "../search/stream.ts";
+import { FairQueue } from "../server/fair-queue.ts";
 import { type Resource, route } from "./route.ts";
 
 const RECORDS_PATH = "/api/v1/topics/:topic/records";
 const SEARCHES_MAX = 8;
+/** Of reads, and of searches. */
+const SPARE_PLACES = 2;
 const RECONNECT_MS = 1_000;
 const cursorPattern = new RegExp(CURSOR_PATTERN);
 
@@ -112,10 +115,14 @@ const search = {
   query: { ...selection, direction: oneOf("forward", "backward"), limit: integer(1), format: oneOf("text", "base64") },
 };
 
-export const records: Resource = async (app) => {
-  const reads = new Capacity(limits.reads, "concurrent reads");
+export const records: Resource = async (app, { services: { clock } }) => {
+  const reads = new FairQueue(clock, { places: limits.reads, sparePlaces: SPARE_PLACES, what: "concurrent reads" });
   const tails = new Capacity(limits.tails, "live tails");
-  const searches = new Capacity(SEARCHES_MAX, "concurrent searches");
+  const searches = new FairQueue(clock, {
+    places: SEARCHES_MAX,
+    sparePlaces: SPARE_PLACES,
+    what: "concurrent searches",
+  });
   const scanSupport: ScanSupport = new Map();
 
   route(app, `POST ${RECORDS_PATH}`, produce, async ({ session, work, name, query, request, reply }) => {
@@ -136,25 +143,18 @@ export const records: Resource = async (app) => {
     return { mismatch: await firstMismatch(body.fields, source, pause) };
   });
 
-  route(app, `GET ${RECORDS_PATH}`, read, async ({ work, name, query, request, reply }) => {
+  route(app, `GET ${RECORDS_PATH}`, read, async ({ name, query, request, reply }) => {
     const session = await readerOf(request, name);
     if (isTail(request)) return tails.during(() => tail(session, name, query, request, reply));
-    const scanner = new Scanner(session, work, query);
-    try {
-      const page = await reads.during(() => readRecords(scanner, name));
-      await sendPieces(reply.type("application/json; charset=utf-8"), page);
-      return reply;
-    } finally {
-      scanner.holdOnly([]);
-    }
+    return sendPage(reads, session, name, query, reply);
   });
 
   route(app, "GET /api/v1/topics/:topic/search", search, async ({ name, query, request, reply }) => {
     const { streamSearch } = await import("../search/stream.ts");
     const session = await readerOf(request, name);
-    return searches.during(() =>
-      streamSearch(session, name, { isolation: "read_committed", ...query }, scanSupport, request, reply),
-    );
+    const run = () =>
+      streamSearch(session, name, { isolation: "read_committed", ...query }, scanSupport, request, reply);
+    return searches.during(session.caller.principal, run, { signal: request.work.signal });
   });
 };
 

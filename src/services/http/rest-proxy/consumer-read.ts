@@ -15,6 +15,7 @@ import { limits } from "../../../common/http/limits.ts";
 import { outOfMemory } from "../../../common/http/memory.ts";
 import type { ResponseDelivery } from "../../../common/http/socket.ts";
 import type { RequestWork } from "../../../common/http/work.ts";
+import { JsonSink, Literal } from "../../../common/json/sink.ts";
 import { EARLIEST, fetchRecords, LATEST, leaderOf, listOffsets } from "../kafka/partitions.ts";
 import type { Session } from "../kafka/session.ts";
 import type { AssignedPartition, ConsumerInstance } from "./consumer.ts";
@@ -36,12 +37,20 @@ const CHECK_MS_MAX = 250;
 const PARTITIONS_PER_LOOKUP = 500;
 const PARTITIONS_PER_FETCH = 16;
 const FETCH_BYTES = 2 << 20;
-/** About what the objects of a rendered record take in memory. */
-const RECORD_MEMORY_BYTES = 500;
 /** The next round applies `auto.offset.reset`. */
 const NO_OFFSET = -1;
-const NULL = Buffer.from("null");
-const BEFORE_VALUE = Buffer.from(',"value":');
+/** Records in the binary format are rendered without a look at the clock, up to about this many bytes. */
+const CLOCK_BYTES = 16 << 10;
+const NULL = new Literal("null");
+const VALUE = new Literal(',"value":');
+const OFFSET = new Literal(',"offset":');
+const PARTITION = new Literal(',"partition":');
+const COMMA = 0x2c;
+const OPENING_BRACKET = 0x5b;
+const CLOSING_BRACE = 0x7d;
+
+/** A key or value for a response: its JSON, or in the binary format its bytes. */
+type Field = Uint8Array | null;
 
 export class ConsumerRead {
   readonly #session: Session;
@@ -51,7 +60,9 @@ export class ConsumerRead {
   readonly #format: EmbeddedFormat;
   /** The offsets after this read. The instance gets them once the response is sent. */
   readonly #nextOffsets = new Map<AssignedPartition, number>();
-  readonly #rendered: Buffer[] = [];
+  /** The response without its closing bracket. Null until there is a record. */
+  #json: JsonSink | null = null;
+  #count = 0;
   #bytes = 0;
   #isFull = false;
   /** Reported only by a read without records, so that one partition does not hide the others. */
@@ -75,7 +86,7 @@ export class ConsumerRead {
       await consumer.requireMembership();
       if (!consumer.isRebalancing) await this.#round().catch((failure: unknown) => this.#failed(failure));
       const leftMs = deadlineMs - clock.ticksMs();
-      const hasEnough = this.#isFull || (this.#rendered.length > 0 && this.#bytes >= consumer.settings.minBytes);
+      const hasEnough = this.#isFull || (this.#count > 0 && this.#bytes >= consumer.settings.minBytes);
       if (hasEnough || this.#failure !== null || leftMs <= 0 || signal.aborted) break;
       await this.#session.sleep(Math.min(exponentialBackoffMs(CHECK_MS_MIN, round, CHECK_MS_MAX), leftMs));
     }
@@ -84,18 +95,20 @@ export class ConsumerRead {
     const isStale = consumer.isRebalancing || this.#nextOffsets.keys().some((state) => !this.#owns(state));
     if (isStale || signal.aborted) {
       this.#nextOffsets.clear();
-      this.#rendered.length = 0;
+      this.#count = 0;
     }
-    if (this.#rendered.length > 0) consumer.markUnprocessed();
+    if (this.#count > 0) consumer.markUnprocessed();
     else if (this.#failure !== null) throw this.#failure;
-    return Buffer.concat([Buffer.from("["), ...this.#rendered, Buffer.from("]")]);
+    if (this.#json === null || this.#count === 0) return Buffer.from("[]");
+    this.#json.text("]");
+    return this.#json.take();
   }
 
   /** After the response is sent. The partitions that were read take their next turn last. */
   advance(delivery: ResponseDelivery): void {
     const { partitions } = this.#consumer;
     const offsets = new Map(Array.from(this.#nextOffsets.keys(), (state) => [state, state.feed.offset]));
-    if (this.#rendered.length > 0) this.#consumer.responseSent({ offsets, delivery });
+    if (this.#count > 0) this.#consumer.responseSent({ offsets, delivery });
     for (const [state, offset] of this.#nextOffsets) {
       state.seek(offset);
       if (this.#owns(state) && partitions.delete(partitionName(state))) partitions.set(partitionName(state), state);
@@ -186,55 +199,81 @@ export class ConsumerRead {
 
   async #take(state: AssignedPartition, records: FetchedRecords): Promise<void> {
     const { memory, slices } = this.#work;
+    const start = new Literal(`{"topic":${JSON.stringify(state.topic)},"key":`);
+    const isBinary = this.#format.toJson === null;
     let batchBytes = 0;
+    let nextOffset = NO_OFFSET;
+    let clockAtBytes = 0;
     try {
-      for (let [record] = records.read(1); record !== undefined; [record] = records.read(1)) {
-        const decompressedBytes = records.buffers[1]?.length ?? 0;
-        memory.add(decompressedBytes - batchBytes);
-        batchBytes = decompressedBytes;
-        if (!(await this.#add(record))) return;
-        this.#nextOffsets.set(state, record.offset + 1);
+      for (let record = records.read(1)[0]; record !== undefined; record = records.read(1)[0]) {
+        if (records.decompressedBytes !== batchBytes) {
+          memory.add(records.decompressedBytes - batchBytes);
+          batchBytes = records.decompressedBytes;
+        }
+        const { key, value } = record;
+        const size = (key?.length ?? 0) + (value?.length ?? 0);
+        const count = this.#count;
+        this.#isFull = count === limits.consumedRecords || (count > 0 && this.#bytes + size > this.#options.bytesMax);
+        if (this.#isFull) return;
+        const keyField = isBinary || key === null ? key : await this.#toJson(record, key, true);
+        const valueField = isBinary || value === null ? value : await this.#toJson(record, value, false);
+        const length = this.#add(start, record, keyField, valueField);
+        this.#bytes += size;
+        nextOffset = record.offset + 1;
+        if (isBinary && length < clockAtBytes) continue;
+        clockAtBytes = length + CLOCK_BYTES;
         if (!slices.hasTime()) await slices.turn();
       }
       // Past markers and aborted records too.
-      this.#nextOffsets.set(state, records.nextOffset);
+      nextOffset = records.nextOffset;
     } finally {
+      if (nextOffset !== NO_OFFSET) this.#nextOffsets.set(state, nextOffset);
       memory.set(memory.bytes - batchBytes);
     }
   }
 
-  /** False if the response is full. */
-  async #add({ topic, partition, offset, key, value, headers }: ConsumerRecord): Promise<boolean> {
-    const count = this.#rendered.length;
-    const size = (key?.length ?? 0) + (value?.length ?? 0);
-    this.#isFull = count === limits.consumedRecords || (count > 0 && this.#bytes + size > this.#options.bytesMax);
-    if (this.#isFull) return false;
-    const toJson = async (bytes: Uint8Array | null, isKey: boolean): Promise<Buffer> => {
-      if (bytes === null) return NULL;
-      const context = { session: this.#session, work: this.#work, topic, isKey };
-      try {
-        const field = { bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), headers };
-        return await this.#format.toJson(field, context);
-      } catch (cause) {
-        if (!(cause instanceof KafkaError) || cause instanceof HttpError || isRetriable(cause)) throw cause;
-        const what = `The ${isKey ? "key" : "value"} of ${topic}-${partition} at offset ${offset}`;
-        const message = `${what} cannot be read as ${this.#consumer.settings.format}: ${cause.message}. Seek past it, or use the binary format.`;
-        throw new ProxyError(errorCodes.final, message, "INVALID_RECORD");
-      }
-    };
-    const json = Buffer.concat([
-      Buffer.from(`${count === 0 ? "" : ","}{"topic":${JSON.stringify(topic)},"key":`),
-      await toJson(key, true),
-      BEFORE_VALUE,
-      await toJson(value, false),
-      Buffer.from(`,"partition":${partition},"offset":${offset}}`),
-    ]);
-    // Once here, and once in the response.
-    this.#isFull = !this.#work.memory.tryAdd(RECORD_MEMORY_BYTES + 2 * json.length);
-    if (this.#isFull) throw outOfMemory();
-    this.#rendered.push(json);
-    this.#bytes += size;
-    return true;
+  async #toJson({ topic, partition, offset, headers }: ConsumerRecord, bytes: Uint8Array, isKey: boolean) {
+    const toJson = this.#format.toJson as NonNullable<EmbeddedFormat["toJson"]>;
+    try {
+      const field = { bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), headers };
+      return await toJson(field, { session: this.#session, work: this.#work, topic, isKey });
+    } catch (cause) {
+      if (!(cause instanceof KafkaError) || cause instanceof HttpError || isRetriable(cause)) throw cause;
+      const what = `The ${isKey ? "key" : "value"} of ${topic}-${partition} at offset ${offset}`;
+      const message = `${what} cannot be read as ${this.#consumer.settings.format}: ${cause.message}. Seek past it, or use the binary format.`;
+      throw new ProxyError(errorCodes.final, message, "INVALID_RECORD");
+    }
+  }
+
+  /** Returns the length of the response so far. @throws TooManyRequests */
+  #add(start: Literal, { partition, offset }: ConsumerRecord, key: Field, value: Field): number {
+    this.#json ??= new JsonSink();
+    const json = this.#json;
+    const before = json.length;
+    json.byte(this.#count === 0 ? OPENING_BRACKET : COMMA);
+    json.literal(start);
+    this.#addField(json, key);
+    json.literal(VALUE);
+    this.#addField(json, value);
+    json.literal(PARTITION);
+    json.integer(partition);
+    json.literal(OFFSET);
+    json.integer(offset);
+    json.byte(CLOSING_BRACE);
+    // The sink grows by doubling, and the buffer before that waits for the garbage collector.
+    this.#isFull = !this.#work.memory.tryAdd(3 * (json.length - before));
+    if (this.#isFull) {
+      json.length = before;
+      throw outOfMemory();
+    }
+    this.#count++;
+    return json.length;
+  }
+
+  #addField(json: JsonSink, field: Field): void {
+    if (field === null) json.literal(NULL);
+    else if (this.#format.toJson === null) json.base64(field, field.length);
+    else json.bytes(field);
   }
 }
 

@@ -48,6 +48,6 @@ export interface EmbeddedFormat {
   scan(bytes: Buffer, context: FormatContext): Promise<ScannedBody>;
   /** A key or value of a v3 produce request. */
   encode(field: V3Field, context: FieldContext): Promise<EncodedField> | EncodedField;
-  /** The JSON of a consumed key or value. The result may be a view of its bytes. */
-  toJson(field: FramedField, context: FieldContext): Promise<Buffer> | Buffer;
+  /** The JSON of a consumed key or value. The result may be a view of its bytes. Null stands for base64. */
+  readonly toJson: ((field: FramedField, context: FieldContext) => Promise<Buffer>) | null;
 }

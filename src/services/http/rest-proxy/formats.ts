@@ -15,7 +15,7 @@ const schemaFormats = () => import("./schema-formats.ts");
 
 /** By the name in a v2 media type or a consumer's `format`, which in upper case is the `type` of v3. */
 export const embeddedFormats: ReadonlyMap<string, EmbeddedFormat> = new Map([
-  ["binary", { scan: scanAs("base64"), encode: encodeBinary, toJson: binaryToJson }],
+  ["binary", { scan: scanAs("base64"), encode: encodeBinary, toJson: null }],
   ["json", { scan: scanAs("json"), encode: encodeJson, toJson: storedJson }],
   ["avro", schemaFormat("AVRO")],
   ["jsonschema", schemaFormat("JSON")],
@@ -87,10 +87,6 @@ async function encodeJson({ reader, data }: V3Field, { work }: FieldContext): Pr
   writer.free();
   if (bytes === null) throw new KafkaError("MESSAGE_TOO_LARGE", `it is larger than ${limits.bodyBytes} bytes`);
   return { bytes };
-}
-
-function binaryToJson({ bytes }: FramedField): Buffer {
-  return Buffer.from(`"${bytes.toString("base64")}"`, "latin1");
 }
 
 /** As stored, so that no number or member changes. */

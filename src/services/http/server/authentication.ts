@@ -13,7 +13,7 @@ import { ANONYMOUS, type TokenGroups } from "../../../../protocol/principals.ts"
 import type { LoginRules } from "../../../broker/server/login.ts";
 import { type Actor, failedLogin, OK } from "../../../common/audit/event.ts";
 import { HttpError } from "../../../common/http/errors.ts";
-import { Capacity, limits } from "../../../common/http/limits.ts";
+import { limits } from "../../../common/http/limits.ts";
 import { socketOf } from "../../../common/http/socket.ts";
 import { randomNonce } from "../../../common/security/sasl/nonce.ts";
 import { plainClient } from "../../../common/security/sasl/plain.ts";
@@ -29,6 +29,7 @@ import type { ListenerParts } from "../listener.ts";
 import { PasswordSessions } from "../sso/password-sessions.ts";
 import { Sessions } from "../sso/sessions.ts";
 import { isRead, signInRequired, unauthorized } from "./challenges.ts";
+import { FairQueue } from "./fair-queue.ts";
 
 export interface Identity {
   readonly principal: string;
@@ -59,6 +60,9 @@ const SIGN_IN_METHOD = "Password";
 const takesPassword = (mechanism: Mechanism): mechanism is Exclude<Mechanism, "OAUTHBEARER" | "GSSAPI"> =>
   mechanism !== "OAUTHBEARER" && mechanism !== "GSSAPI";
 
+/** All password checks wait as one principal, because a caller can claim any number of user names. */
+const UNVERIFIED = "unverified";
+
 export class Authenticator {
   /** Null unless the listener has the console, and a mechanism with passwords. */
   readonly passwordSessions: PasswordSessions | null;
@@ -66,7 +70,7 @@ export class Authenticator {
   readonly #rules: LoginRules | undefined;
   readonly #principalOf: ((subject: string | null) => string) | undefined;
   readonly #sessions: Sessions | null;
-  readonly #checks = new Capacity(limits.passwordChecks, "concurrent password checks");
+  readonly #checks: FairQueue;
   /** By the hash of the credentials, because SCRAM's key derivation is too slow for every request. */
   readonly #passwords = new Map<string, Promise<Identity | Rejection>>();
   /** The SCRAM credentials for which `#passwords` holds. */
@@ -75,6 +79,8 @@ export class Authenticator {
   constructor(parts: ListenerParts) {
     const { foundation, services, settings } = parts;
     this.#parts = parts;
+    const what = "concurrent password checks";
+    this.#checks = new FairQueue(services.clock, { places: limits.passwordChecks, sparePlaces: 0, what });
     this.#sessions = settings.sso && new Sessions(settings.sso, services);
     this.#rules = foundation.boundPorts.loginOf(settings.listener.name);
     this.#principalOf = foundation.boundPorts.tlsOf(settings.listener.name)?.principalOf;
@@ -248,7 +254,7 @@ export class Authenticator {
         mechanism === "PLAIN" ? plainClient(user, password) : scramClient({ mechanism, user, password, nonce });
       const exchange = () => this.#exchange(rules, mechanism, client);
       // Only SCRAM costs CPU time. Logins that wait for a directory must not take the places of local users.
-      const identity = await (mechanism === "PLAIN" ? exchange() : this.#checks.during(exchange));
+      const identity = await (mechanism === "PLAIN" ? exchange() : this.#checks.during(UNVERIFIED, exchange));
       if ("principal" in identity) return identity;
       // The log gets the reason of the mechanism that knows the user.
       const knowsUser = identity.cause !== UNKNOWN_USER && !identity.cause.endsWith(OTHER_MECHANISM);

@@ -1,6 +1,7 @@
 /** Turns keys and values into text: by their topic, by their schema, or by guessing the format from the bytes. */
 import { isUtf8 } from "node:buffer";
 import type { ConsumerRecord } from "../../../client/requests/fetched-records.ts";
+import { schemaHeaderOf } from "../../../common/schemas/codec/framing.ts";
 import type { RegisteredSchema } from "../../../common/schemas/codec/schema-source.ts";
 import { RecordSkipped, searchLimits } from "../limits.ts";
 import type { Annotations, DecodeAs, Decoded, Filters } from "../types.ts";
@@ -118,23 +119,31 @@ export class Decoder {
     return this.isAutomatic && this.#internal === null ? (this.#schemas?.schemaOf?.(record, part) ?? null) : null;
   }
 
-  /** Leaves out plain text, which a reader has already, and what cannot be decoded now. */
-  annotate(record: ConsumerRecord, lengthMax = Infinity): Annotations {
-    const shown = (part: "key" | "value"): Decoded | undefined => {
-      const bytes = record[part];
-      let decoded: Decoded | null = null;
-      try {
-        decoded = withText(this[part](record));
-      } catch (cause) {
-        if (!(cause instanceof RecordSkipped)) throw cause;
-      }
-      if (bytes === null || decoded === null) return undefined;
-      const { format, text } = decoded;
-      if (format === "text" && isUtf8(bytes) && !hasControls(text)) return undefined;
-      return text.length > lengthMax ? { ...decoded, text: text.slice(0, lengthMax).toWellFormed() } : decoded;
-    };
-    const [keyDecoded, valueDecoded] = [shown("key"), shown("value")];
-    return { ...(keyDecoded && { keyDecoded }), ...(valueDecoded && { valueDecoded }) };
+  /** Leaves out plain text, which a reader has already, and what cannot be decoded now. Null if nothing is left. */
+  annotate(record: ConsumerRecord, lengthMax = Infinity): Annotations | null {
+    const keyDecoded = this.isPlain(record, record.key, "key") ? null : this.#shown(record, "key", lengthMax);
+    const valueDecoded = this.isPlain(record, record.value, "value") ? null : this.#shown(record, "value", lengthMax);
+    if (keyDecoded === null) return valueDecoded && { valueDecoded };
+    return valueDecoded === null ? { keyDecoded } : { keyDecoded, valueDecoded };
+  }
+
+  /** Whether it is certain, without decoding, that the bytes decode to themselves. */
+  isPlain(record: ConsumerRecord, bytes: Uint8Array | null, part: "key" | "value"): boolean {
+    if (bytes === null) return true;
+    return this.isAutomatic && this.#internal === null && isPlainAscii(bytes) && schemaHeaderOf(record, part) === null;
+  }
+
+  #shown(record: ConsumerRecord, part: "key" | "value", lengthMax: number): Decoded | null {
+    let decoded: Decoded | null = null;
+    try {
+      decoded = withText(this[part](record));
+    } catch (cause) {
+      if (!(cause instanceof RecordSkipped)) throw cause;
+    }
+    if (decoded === null) return null;
+    const { format, text } = decoded;
+    if (format === "text" && isUtf8(record[part] as Uint8Array) && !hasControls(text)) return null;
+    return text.length > lengthMax ? { ...decoded, text: text.slice(0, lengthMax).toWellFormed() } : decoded;
   }
 
   #detect(record: ConsumerRecord, part: "key" | "value"): Decoded | null {
