@@ -181,6 +181,8 @@ export class Scanner<Line extends Sized = string> {
         else if (this.#isDue()) await this.#pause();
         if (!kept.isFull) continue;
         const last = found[index - 1] as ConsumerRecord;
+        // The next step examines the later matches again.
+        step.records -= found.length - index;
         step.next = last.offset + 1;
         step.lastTimestamp = last.timestamp;
         return;

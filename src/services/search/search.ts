@@ -9,6 +9,7 @@ import { BoundedReader, type Bounds } from "../../client/consumer/bounded-read.t
 import { findLeaders, type LeaderOf } from "../../client/partition-leaders.ts";
 import type { Source } from "./batches.ts";
 import { cursorOf, END, offsetsOf } from "./cursor.ts";
+import { hasFilters } from "./has-filters.ts";
 import { SearchAborted, searchLimits } from "./limits.ts";
 import type { Sized } from "./match-formats.ts";
 import { PartitionScan } from "./partition-scan.ts";
@@ -177,7 +178,8 @@ export class Search<Line extends Sized = string> {
           this.#origins.set(partition, origin);
           this.#totalOffsets += high - low;
           // Nothing has to be merged, or left unread at a limit. So only its bytes limit a step.
-          const isWhole = all.length === 1 && !this.#isBackward && (query.limit ?? Infinity) >= high - low;
+          const isWhole =
+            all.length === 1 && !this.#isBackward && !hasFilters(query) && (query.limit ?? Infinity) >= high - low;
           const own = isWhole ? { ...share, countMax: Infinity } : share;
           this.#scans.push(new PartitionScan(partition, low, high, this.#isBackward, own));
         }

@@ -8,6 +8,7 @@ import type { Client } from "../../../client/client.ts";
 import { similar } from "../../../common/config/spelling.ts";
 import type { SchemaDecoders } from "../../../services/search/decode/schemas.ts";
 import { hasFilters } from "../../../services/search/has-filters.ts";
+import { searchLimits } from "../../../services/search/limits.ts";
 import {
   asBytes,
   asJson,
@@ -27,6 +28,8 @@ import { type RegistryValues, schemasOf } from "./topic-registry.ts";
 const SLICE_MS = 50;
 /** A step of a copy takes a whole batch of 1 MB, so that no batch is fetched and decompressed many times. */
 const COPY_LIMITS: MatchLimits = { pendingBytes: 64 << 20, stepMatches: 20_000 };
+/** With several partitions, the size of a step decides the order of records that have the same timestamp. */
+const SINGLE_PARTITION_LIMITS: MatchLimits = { pendingBytes: 16 << 20, stepMatches: searchLimits.stepMatches };
 const COPY_FETCH_BYTES = 1 << 20;
 /** Each partition can keep one decompressed batch in memory that its matches do not count. */
 const VIEWED_PARTITIONS_MAX = 32;
@@ -111,7 +114,8 @@ async function searchInFormat<Line extends Sized>(
   };
   const step = scanner.step.bind(scanner);
   const partitionCount = partitions.length;
-  return Search.open({ client, topic, topicId, partitionCount, query, signal, step, isRecreated, ...sizes });
+  const limits = parts.limits ?? (partitionCount === 1 ? SINGLE_PARTITION_LIMITS : searchLimits);
+  return Search.open({ client, topic, topicId, partitionCount, query, signal, step, isRecreated, limits });
 }
 
 /** Such records do not match. */
