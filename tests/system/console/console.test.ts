@@ -325,7 +325,7 @@ inBrowser("three nodes", () => {
       await sees(page, /skewed.*: done\./);
       await button(page, "Drain (broker 3)").click();
       await button(dialog(page), "Drain").click();
-      await sees(dialog(page), "need 3 replicas, but only 2 of the brokers can hold one. First add a broker.");
+      await sees(dialog(page), "3 replicas, but only 2 of the brokers can hold one. First add a broker.");
     });
   });
 

@@ -103,7 +103,7 @@ export function ssoFlows() {
       await sees(dialog(page), "operator is full control");
       await field(page, "Role").selectOption("consumer");
       await field(page, "Only names that begin with").fill("billing.");
-      await sees(dialog(page), "Allow read, describe on topic prefix billing.");
+      await sees(dialog(page), "Allow read, describe, describe configs on topic prefix billing.");
       await submit(page, "Grant");
       await button(page, "Add to group").click();
       await field(page, "User").fill("bob");
