@@ -3,7 +3,14 @@ import { expect, test } from "bun:test";
 import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import * as current from "../../src/streams/index.ts";
-import { checkOut, hasCommit, RELEASE_0_8, RELEASE_1_0_RC_2, releasesSince } from "../../tests/harness/releases.ts";
+import {
+  checkOut,
+  hasCommit,
+  RELEASE_0_8,
+  RELEASE_1_0_RC_2,
+  RELEASE_1_0_RC_3,
+  releasesSince,
+} from "../../tests/harness/releases.ts";
 import { counting, keys } from "../../tests/integration/streams/deploys.ts";
 import { application, broker, place, reaches, useBroker } from "../../tests/integration/streams/support.ts";
 
@@ -14,8 +21,8 @@ const eachRelease = test.skipIf(!hasCommit(RELEASE_0_8)).each(releasesSince(RELE
 eachRelease("a store of %s opens and migrates without its changelog", async (_version, commit) => {
   const directory = join(place.path, commit);
   mkdirSync(directory);
-  const isLast = commit === RELEASE_1_0_RC_2;
-  // The last release needs its own version of RocksDB.
+  const isLast = [RELEASE_1_0_RC_2, RELEASE_1_0_RC_3].includes(commit);
+  // The last releases need their own version of RocksDB.
   await checkOut(commit, directory, isLast);
   const previous = await import(join(directory, "src/streams/index.ts"));
   const app = await application(counting(), { in: 1, out: 1 });

@@ -27,6 +27,7 @@ export const RELEASES_SINCE_0_4: readonly Release[] = [
   ["0.9", RELEASE_0_9],
   ["1.0.0-rc.1", RELEASE_1_0_RC_1],
   ["1.0.0-rc.2", RELEASE_1_0_RC_2],
+  ["1.0.0-rc.3", RELEASE_1_0_RC_3],
 ];
 
 /** The oldest is first. */
