@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- instructions`: the instructions for one replicated request, which show a gain that the noise of CPU
- * time would hide. Three nodes, their client and the simulator run in one process under callgrind. Time is virtual, so the
- * same timers fire in every run. Only the main thread counts: neither the compilers' threads nor the kernel.
+ * time would hide. Three nodes, their client and the simulator run in one process under callgrind. Time is virtual, so
+ * the same timers fire in every run. Only the main thread counts: neither the compilers' threads nor the kernel.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
