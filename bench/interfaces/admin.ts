@@ -3,7 +3,8 @@ import { FindCoordinator } from "../../protocol/generated/find-coordinator.ts";
 import type { Broker } from "../../tests/harness/brokers.ts";
 import { until } from "../../tests/harness/wait.ts";
 import { Wire } from "../../tests/harness/wire.ts";
-import { processSeconds } from "../measure.ts";
+import { median } from "../clients/main.ts";
+import { mainThreadSeconds, processSeconds } from "../measure.ts";
 import { createTopics, pages, TOPICS_PER_REQUEST } from "../scale/console.ts";
 import { oneRecord, produce, send } from "../scale/requests.ts";
 import { commit, numbers, PARTITIONS_OF_GROUP, spread } from "../scale/state.ts";
@@ -14,7 +15,7 @@ const TOPICS = 500;
 const GROUPS = 2_000;
 const READ_TOPICS = 100;
 const CONNECTIONS = 20;
-const PAGE_REPEATS = 10;
+const PAGE_REPEATS = 11;
 
 async function fill(bootstrap: string): Promise<void> {
   const wires = await Promise.all(numbers(CONNECTIONS).map(() => Wire.open(bootstrap)));
@@ -46,13 +47,14 @@ export async function measureAdmin({ bootstrap, origin, pid, odradek }: Bed, nod
   }
   for (const [page, path] of Object.entries(pages)) {
     const get = async (): Promise<unknown> => (await request(`${origin}/api/v1/${path}`)).bytes();
-    await get();
-    const [before, startMs] = [processSeconds(pid), performance.now()];
-    for (let repeat = 0; repeat < PAGE_REPEATS; repeat++) await get();
-    figures[`console: ${page}`] = {
-      "wall ms": Math.round((performance.now() - startMs) / PAGE_REPEATS),
-      "node's CPU ms": rounded((processSeconds(pid) - before) / PAGE_REPEATS),
-    };
+    const times: number[] = [];
+    while (times.length < PAGE_REPEATS) {
+      const before = mainThreadSeconds(pid);
+      await get();
+      times.push(mainThreadSeconds(pid) - before);
+    }
+    // The median leaves out the node's periodic work, such as its status checks.
+    figures[`console: ${page}`] = { "node's CPU ms": rounded(median(times)) };
   }
   await node.stop();
   const { wallSeconds, cpuSeconds } = await spentBy(`${odradek} verify ${node.directory}`);
