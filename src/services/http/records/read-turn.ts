@@ -1,12 +1,12 @@
 /** Sends a page of records. The read waits for a place, and for memory, together for at most `limits.waitMs`. */
 import type { FastifyReply } from "fastify";
 import { exponentialBackoffMs } from "../../../../base/backoff.ts";
+import type { FairQueue } from "../../../common/http/fair-queue.ts";
 import { limits } from "../../../common/http/limits.ts";
 import { OutOfMemory } from "../../../common/http/memory.ts";
 import { type Pieces, sendPieces } from "../../../common/http/response.ts";
 import type { RecordsQuery } from "../api-types.ts";
 import type { Session } from "../kafka/session.ts";
-import type { FairQueue } from "../server/fair-queue.ts";
 import { readRecords } from "./read.ts";
 import { Scanner } from "./scanner.ts";
 
@@ -28,7 +28,7 @@ export async function sendPage(
   for (let attempt = 0; ; attempt++) {
     const scanner = new Scanner(session, work, query);
     const backoffMs = exponentialBackoffMs(BACKOFF_MS_MIN, attempt, BACKOFF_MS_MAX);
-    const turn = { signal: work.signal, waitMs: Math.max(0, deadlineMs - clock.ticksMs()) };
+    const turn = { clock, signal: work.signal, waitMs: Math.max(0, deadlineMs - clock.ticksMs()) };
     const read = (): Promise<Pieces> => readRecords(scanner, topic);
     try {
       const page = await reads.during(session.caller.principal, read, turn).catch((failure: unknown) => {

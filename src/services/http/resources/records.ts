@@ -3,6 +3,7 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { stackOf } from "../../../../base/stack.ts";
 import type { KafkaError } from "../../../../protocol/errors.ts";
 import { badRequest, bodyOf, statusOf } from "../../../common/http/errors.ts";
+import { FairQueue } from "../../../common/http/fair-queue.ts";
 import { Capacity, limits } from "../../../common/http/limits.ts";
 import { listJson, sendPieces } from "../../../common/http/response.ts";
 import type { SchemaKey } from "../../../common/schemas/codec/framing.ts";
@@ -22,7 +23,6 @@ import { EVENT_STREAM_TYPE, Tail } from "../records/tail.ts";
 import { bytesOf } from "../requests/parameters.ts";
 import { flag, INT32_MAX, integer, object, oneOf, text } from "../requests/schemas.ts";
 import type { ScanSupport } from "../search/stream.ts";
-import { FairQueue } from "../server/fair-queue.ts";
 import { type Resource, route } from "./route.ts";
 
 const RECORDS_PATH = "/api/v1/topics/:topic/records";
@@ -115,10 +115,10 @@ const search = {
   query: { ...selection, direction: oneOf("forward", "backward"), limit: integer(1), format: oneOf("text", "base64") },
 };
 
-export const records: Resource = async (app, { services: { clock } }) => {
-  const reads = new FairQueue(clock, { places: limits.reads, sparePlaces: SPARE_PLACES, what: "concurrent reads" });
+export const records: Resource = async (app) => {
+  const reads = new FairQueue({ places: limits.reads, sparePlaces: SPARE_PLACES, what: "concurrent reads" });
   const tails = new Capacity(limits.tails, "live tails");
-  const searches = new FairQueue(clock, {
+  const searches = new FairQueue({
     places: SEARCHES_MAX,
     sparePlaces: SPARE_PLACES,
     what: "concurrent searches",
@@ -154,7 +154,10 @@ export const records: Resource = async (app, { services: { clock } }) => {
     const session = await readerOf(request, name);
     const run = () =>
       streamSearch(session, name, { isolation: "read_committed", ...query }, scanSupport, request, reply);
-    return searches.during(session.caller.principal, run, { signal: request.work.signal });
+    return searches.during(session.caller.principal, run, {
+      clock: session.services.clock,
+      signal: request.work.signal,
+    });
   });
 };
 

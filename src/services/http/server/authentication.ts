@@ -13,6 +13,7 @@ import { ANONYMOUS, type TokenGroups } from "../../../../protocol/principals.ts"
 import type { LoginRules } from "../../../broker/server/login.ts";
 import { type Actor, failedLogin, OK } from "../../../common/audit/event.ts";
 import { HttpError } from "../../../common/http/errors.ts";
+import { FairQueue } from "../../../common/http/fair-queue.ts";
 import { limits } from "../../../common/http/limits.ts";
 import { socketOf } from "../../../common/http/socket.ts";
 import { randomNonce } from "../../../common/security/sasl/nonce.ts";
@@ -29,7 +30,6 @@ import type { ListenerParts } from "../listener.ts";
 import { PasswordSessions } from "../sso/password-sessions.ts";
 import { Sessions } from "../sso/sessions.ts";
 import { isRead, signInRequired, unauthorized } from "./challenges.ts";
-import { FairQueue } from "./fair-queue.ts";
 
 export interface Identity {
   readonly principal: string;
@@ -70,7 +70,11 @@ export class Authenticator {
   readonly #rules: LoginRules | undefined;
   readonly #principalOf: ((subject: string | null) => string) | undefined;
   readonly #sessions: Sessions | null;
-  readonly #checks: FairQueue;
+  readonly #checks = new FairQueue({
+    places: limits.passwordChecks,
+    sparePlaces: 0,
+    what: "concurrent password checks",
+  });
   /** By the hash of the credentials, because SCRAM's key derivation is too slow for every request. */
   readonly #passwords = new Map<string, Promise<Identity | Rejection>>();
   /** The SCRAM credentials for which `#passwords` holds. */
@@ -79,8 +83,6 @@ export class Authenticator {
   constructor(parts: ListenerParts) {
     const { foundation, services, settings } = parts;
     this.#parts = parts;
-    const what = "concurrent password checks";
-    this.#checks = new FairQueue(services.clock, { places: limits.passwordChecks, sparePlaces: 0, what });
     this.#sessions = settings.sso && new Sessions(settings.sso, services);
     this.#rules = foundation.boundPorts.loginOf(settings.listener.name);
     this.#principalOf = foundation.boundPorts.tlsOf(settings.listener.name)?.principalOf;
@@ -246,6 +248,7 @@ export class Authenticator {
     // Some clients, such as Python's requests, ignore the charset of the challenge.
     const [, user, password] = /^([^:\0]+):([^\0]+)$/.exec(bytes.toString(isUtf8(bytes) ? "utf8" : "latin1")) ?? [];
     if (user === undefined || password === undefined) return { cause: "the user name or the password is empty" };
+    const { clock } = this.#parts.services;
     let rejection: Rejection | null = null;
     for (const mechanism of rules.mechanisms) {
       if (!takesPassword(mechanism)) continue;
@@ -254,7 +257,9 @@ export class Authenticator {
         mechanism === "PLAIN" ? plainClient(user, password) : scramClient({ mechanism, user, password, nonce });
       const exchange = () => this.#exchange(rules, mechanism, client);
       // Only SCRAM costs CPU time. Logins that wait for a directory must not take the places of local users.
-      const identity = await (mechanism === "PLAIN" ? exchange() : this.#checks.during(UNVERIFIED, exchange));
+      const identity = await (mechanism === "PLAIN"
+        ? exchange()
+        : this.#checks.during(UNVERIFIED, exchange, { clock }));
       if ("principal" in identity) return identity;
       // The log gets the reason of the mechanism that knows the user.
       const knowsUser = identity.cause !== UNKNOWN_USER && !identity.cause.endsWith(OTHER_MECHANISM);

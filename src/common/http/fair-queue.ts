@@ -2,9 +2,9 @@
  * Places for requests, which wait their turn when all are taken. A free place goes to the principal that holds the
  * fewest, and among those to the one that has waited longest for a place. A principal's own requests keep their order.
  */
-import type { Cancel, Clock } from "../../../../base/ports.ts";
-import { TooManyRequests } from "../../../common/http/errors.ts";
-import { limits } from "../../../common/http/limits.ts";
+import type { Cancel, Clock } from "../../../base/ports.ts";
+import { TooManyRequests } from "./errors.ts";
+import { limits } from "./limits.ts";
 
 export interface QueueOptions {
   readonly places: number;
@@ -15,6 +15,7 @@ export interface QueueOptions {
 }
 
 export interface TurnOptions {
+  readonly clock: Clock;
   /** Ends the wait. */
   readonly signal?: AbortSignal;
   /** Default: `limits.waitMs`. */
@@ -22,7 +23,6 @@ export interface TurnOptions {
 }
 
 export class FairQueue {
-  readonly #clock: Clock;
   readonly #options: QueueOptions;
   /** By principal. Neither map has empty entries. */
   readonly #held = new Map<string, number>();
@@ -30,13 +30,12 @@ export class FairQueue {
   #heldCount = 0;
   #waitingCount = 0;
 
-  constructor(clock: Clock, options: QueueOptions) {
-    this.#clock = clock;
+  constructor(options: QueueOptions) {
     this.#options = options;
   }
 
   /** @throws TooManyRequests if too many requests wait, or the wait ends without a place */
-  async during<Value>(principal: string, work: () => Promise<Value>, options: TurnOptions = {}): Promise<Value> {
+  async during<Value>(principal: string, work: () => Promise<Value>, options: TurnOptions): Promise<Value> {
     // Nothing waits for a place that it could take, so this overtakes no request.
     if (this.#hasPlaceFor(principal)) this.#take(principal);
     else await this.#wait(principal, options);
@@ -82,7 +81,7 @@ export class FairQueue {
   }
 
   /** Resolves once the principal has taken a place. */
-  #wait(principal: string, { signal, waitMs = limits.waitMs }: TurnOptions): Promise<void> {
+  #wait(principal: string, { clock, signal, waitMs = limits.waitMs }: TurnOptions): Promise<void> {
     const ownCount = this.#waiting.get(principal)?.size ?? 0;
     const isFull = this.#waitingCount >= limits.waiting || ownCount >= limits.waitingOfPrincipal;
     if (isFull || signal?.aborted) return Promise.reject(this.#rejection());
@@ -104,7 +103,7 @@ export class FairQueue {
       leave();
       reject(this.#rejection());
     };
-    const cancelTimer: Cancel = this.#clock.after(waitMs, giveUp);
+    const cancelTimer: Cancel = clock.after(waitMs, giveUp);
     signal?.addEventListener("abort", giveUp);
     own.add(admit);
     this.#waitingCount++;

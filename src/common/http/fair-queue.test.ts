@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
-import { limits } from "../../../common/http/limits.ts";
 import { FairQueue } from "./fair-queue.ts";
+import { limits } from "./limits.ts";
 
 function setUp(places, sparePlaces) {
   const timers = new Set();
@@ -8,14 +8,14 @@ function setUp(places, sparePlaces) {
     timers.add(fire);
     return () => timers.delete(fire);
   };
-  const queue = new FairQueue({ after }, { places, sparePlaces, what: "reads" });
+  const queue = new FairQueue({ places, sparePlaces, what: "reads" });
   const running = new Map();
   const rejected = [];
   const settle = () => new Promise(setImmediate);
   /** The first letter is the principal. */
   const ask = (name, options) => {
     const work = () => new Promise((finish) => running.set(name, finish));
-    queue.during(name[0], work, options).catch(({ status }) => rejected.push([name, status]));
+    queue.during(name[0], work, { clock: { after }, ...options }).catch(({ status }) => rejected.push([name, status]));
   };
   const finish = async (name) => {
     running.get(name)();
