@@ -7,7 +7,9 @@
  */
 
 import { messageOf } from "../../base/message-of.ts";
+import type { AvroType } from "../common/schemas/avro/types.ts";
 import { describeKey, MAGIC_GUID, type SchemaKey, schemaKeyAt } from "../common/schemas/codec/framing.ts";
+import { messageNames } from "../common/schemas/codec/hidden-member.ts";
 import type { JsonValue } from "../common/schemas/codec/json-value.ts";
 import { explain } from "../common/schemas/codec/payload-error.ts";
 import {
@@ -18,10 +20,11 @@ import {
 import { int32 } from "./bytes.ts";
 import { StreamsError, UnavailableError } from "./errors.ts";
 import { KeyEncoding, valueKeyEncoder, withLaterFields } from "./registry/key-encoding.ts";
-import { type Origin, originOf, refuseAmbiguous, versionsKeepingType, withOrigin } from "./registry/origins.ts";
+import { copiedOriginOf, type Origin, originOf, versionsKeepingType, withOrigin } from "./registry/origins.ts";
 import type { ReaderSchema } from "./registry/reader-schema.ts";
 import type { SchemaVersion } from "./registry/schema-version.ts";
 import { Subjects } from "./registry/subjects.ts";
+import { avroTypeOf, hasAmbiguousTime, haveOtherUnits } from "./registry/time-units.ts";
 import { withHooks } from "./serde-hooks.ts";
 import type { Serde, SerdeUse } from "./serdes.ts";
 
@@ -74,9 +77,9 @@ export class RegistrySerde<T> implements Serde<T> {
   /** By source topic: the key schema that it had when the application first started. */
   readonly #firstSchemas = new Map<string, SchemaVersion>();
   /** Of the records that it has decoded, by their version and message. */
-  readonly #origins = new Map<SchemaVersion, Origin>();
-  /** The Protobuf messages that it has read as keys from the application's inputs, and as values. */
-  readonly #messages: Record<Part, Set<string>> = { key: new Set(), value: new Set() };
+  readonly #origins = { stored: new Map<SchemaVersion, Origin>(), other: new Map<SchemaVersion, Origin>() };
+  /** The Protobuf messages of the keys that it has read from the application's inputs. */
+  readonly #keyMessages = new Set<string>();
   /** Ids whose records need no more requests. */
   readonly #loadedIds = new Set<number>();
   /** The serdes of the application, whose keys may reach this one's stores and topics. */
@@ -86,7 +89,7 @@ export class RegistrySerde<T> implements Serde<T> {
     written: new Map<string, unknown>(),
     read: new Map<string, unknown>(),
     later: new Map<string, unknown>(),
-    messages: new Map<string, unknown>(),
+    units: new Map<string, unknown>(),
   };
   #revision = -1;
   /** The `schema` option, once the serde is open. */
@@ -167,16 +170,17 @@ export class RegistrySerde<T> implements Serde<T> {
     return this.#decode(this.#subjects.withId(bytes), topic, this.#reader, "value");
   }
 
-  /** `part` is null if the record's message says nothing about the application's input. */
-  #decode(bytes: Uint8Array, topic: string, reader: ReaderSchema | null, part: Part | null): T {
+  #decode(bytes: Uint8Array, topic: string, reader: ReaderSchema | null, part: Part | "stored key"): T {
     const version = this.#writerOf(bytes, topic);
     try {
       const written = version.withMessageOf(bytes);
       const resolve = reader?.resolverFor(written, "typed") ?? null;
       const value = resolve === null ? written.decode(bytes, "typed") : resolve(bytes);
       if (written.schema.schemaType !== "PROTOBUF" && resolve !== null) return value as T;
-      if (written.schema.schemaType === "PROTOBUF" && part !== null) this.#noteMessage(written.name as string, part);
-      return withOrigin(value, this.#origins.get(written) ?? this.#originOf(written)) as T;
+      if (part === "key" && written.schema.schemaType === "PROTOBUF") this.#keyMessages.add(written.name as string);
+      const known = part === "stored key" ? this.#origins.stored : this.#origins.other;
+      const origin = known.get(written) ?? known.getOrInsert(written, this.#originOf(written, part === "stored key"));
+      return withOrigin(value, origin) as T;
     } catch (cause) {
       throw new TypeError(
         `It ${explain(cause, `schema id ${version.id}${reader === null ? "" : ", read with the serde's schema"}`)}`,
@@ -185,23 +189,13 @@ export class RegistrySerde<T> implements Serde<T> {
     }
   }
 
-  #originOf(version: SchemaVersion): Origin {
+  #originOf(version: SchemaVersion, isStoredKey: boolean): Origin {
     const { url, message } = this.#options;
-    const named = message === undefined ? null : (this.#subjects.schemas.get(version.id)?.name ?? null);
+    const usual = this.#reader?.name ?? this.#subjects.schemas.get(version.id)?.name ?? null;
     const isResolved = (this.#reader?.resolverFor(version, "typed") ?? null) !== null;
-    return this.#origins.getOrInsert(version, { url, version, isResolved, declared: this.#reader?.name ?? named });
-  }
-
-  #noteMessage(name: string, part: Part): void {
-    if (this.#messages[part].has(name)) return;
-    this.#messages[part].add(name);
-    Subjects.revision++;
-  }
-
-  /** Those that any serde of the application has read. */
-  #readMessages(part: Part): ReadonlySet<string> {
-    const create = (): Set<string> => new Set(this.#relatives().flatMap((each) => [...each.#messages[part]]));
-    return this.#derive("messages", part, create);
+    const declared = this.#reader === null && message === undefined ? null : usual;
+    const isOtherMessage = version.schema.schemaType === "PROTOBUF" && version.name !== usual;
+    return { url, version, isResolved, declared, isOtherMessage, isStoredKey };
   }
 
   *#encodings(value: T, topic: string): Generator<Uint8Array> {
@@ -233,7 +227,8 @@ export class RegistrySerde<T> implements Serde<T> {
   #write(output: Output, value: JsonValue, part: Part = "value"): Uint8Array {
     const { versions, isInternal, followsInput } = output;
     const { url, message } = this.#options;
-    const origin = originOf(value);
+    const direct = originOf(value);
+    const origin = direct ?? copiedOriginOf(value);
     const own = origin !== undefined && origin.url === url && !origin.isResolved ? origin.version : null;
     const keepsOrigin = own !== null && ((isInternal && followsInput) || includesId(versions, own.id));
     const usual = versions.at(isInternal ? -1 : 0) as SchemaVersion;
@@ -253,11 +248,40 @@ export class RegistrySerde<T> implements Serde<T> {
         const bytes = each.encodeIfValid(value, keepsUnknown);
         if (bytes !== null) return bytes;
       }
-      if (best?.schema.schemaType === "PROTOBUF") return this.#writeWith(output, value, best, keepsUnknown, best.name);
+      // A copy that no longer fits its message has been turned into another.
+      if (direct !== undefined && best?.schema.schemaType === "PROTOBUF")
+        return this.#writeWith(output, value, best, keepsUnknown, best.name);
     }
-    if (origin === undefined && message === undefined && version.schema.schemaType === "PROTOBUF")
-      refuseAmbiguous(value, version, this.#readMessages(part));
+    if (origin === undefined && version.schema.schemaType === "AVRO") this.#checkUnits(value, version);
+    // The application has taken a message out of another.
+    const inner = origin === undefined && message === undefined ? messageNames.get(value) : undefined;
+    const asInner =
+      inner === undefined ? null : (version.withMessage(inner)?.encodeIfValid(value, keepsUnknown) ?? null);
+    if (asInner !== null) return asInner;
     return this.#writeWith(output, value, version, keepsUnknown, null);
+  }
+
+  /** Without an origin, a bigint does not say in which unit the application has read it. */
+  #checkUnits(value: JsonValue, version: SchemaVersion): void {
+    const others = this.#derive("units", String(version.id), () =>
+      this.#relatives()
+        .flatMap((each) =>
+          each.#reader !== null && each.#inputs.size > 0
+            ? [each.#reader.schema]
+            : each.#inputVersions().map(({ schema }) => schema),
+        )
+        .filter((schema) => haveOtherUnits(schema, version.schema, "typed"))
+        .map((schema) => avroTypeOf(schema) as AvroType),
+    );
+    if (
+      others.length === 0 ||
+      !others.some((type) => hasAmbiguousTime(value, type, avroTypeOf(version.schema) as AvroType))
+    )
+      return;
+    throw new TypeError(
+      `It has a time as a bigint, and the application reads that field in another unit than schema id ${version.id} has. ` +
+        "Give the serde that reads it the `schema` that you write, or pass a Date or a text in RFC 3339.",
+    );
   }
 
   /** If the value does not match `version`, it tries the others. `message` is null for their default messages. */
@@ -308,19 +332,19 @@ export class RegistrySerde<T> implements Serde<T> {
     if (origin?.version.schema.schemaType === "PROTOBUF") {
       const usual = output.versions[0] as SchemaVersion;
       if (origin.version.name !== usual.name) return this.#write(output, key, "key");
-      this.#checkKeyMessage(usual);
+      if (origin.isStoredKey) this.#checkKeyMessage(usual);
     }
     return this.#derive("written", topic, () => this.#keyEncoder(output))(key) ?? this.#write(output, key, "key");
   }
 
   /** Stores and internal topics have every key as the serde's message, so a key that comes back has lost its own. */
   #checkKeyMessage(usual: SchemaVersion): void {
-    const read = this.#readMessages("key");
-    if (this.#options.message !== undefined || read.has(usual.name as string)) return;
-    const other = [...read].find((name) => usual.withMessage(name) !== null);
+    if (this.#options.message !== undefined) return;
+    const read = this.#relatives().flatMap((each) => [...each.#keyMessages]);
+    const other = read.find((name) => name !== usual.name && usual.withMessage(name) !== null);
     if (other === undefined) return;
     throw new TypeError(
-      `It was read as ${other}, but has been stored as ${usual.name}, the first message of schema id ${usual.id}. ` +
+      `It may have been read as ${other}, but was stored as ${usual.name}, the first message of schema id ${usual.id}. ` +
         `Pass message: "${other}" to the serde of the keys, and reset the application.`,
     );
   }
@@ -376,7 +400,7 @@ export class RegistrySerde<T> implements Serde<T> {
     const resolved = this.#reader?.decodeKey(bytes, writer) ?? null;
     if (resolved !== null) return resolved;
     const output = this.#outputs.key.get(topic);
-    const key = this.#decode(bytes, topic, null, output?.isInternal === true ? null : "key") as JsonValue;
+    const key = this.#decode(bytes, topic, null, output?.isInternal === true ? "stored key" : "key") as JsonValue;
     if (output?.isInternal !== true) return key;
     const lineages = this.#derive("later", topic, () => [
       ...[output.subject, ...output.inputs].map((subject) => this.#versionsOf([subject])),
@@ -410,7 +434,7 @@ export class RegistrySerde<T> implements Serde<T> {
     return seen ?? this.#firstSchemas.get(topic) ?? this.#subjects.versionsOf(subjectOf(topic, true)).at(-1);
   }
 
-  #derive<Value>(purpose: "written" | "read" | "later" | "messages", topic: string, create: () => Value): Value {
+  #derive<Value>(purpose: "written" | "read" | "later" | "units", topic: string, create: () => Value): Value {
     if (this.#revision !== Subjects.revision) for (const each of Object.values(this.#derived)) each.clear();
     this.#revision = Subjects.revision;
     return this.#derived[purpose].getOrInsertComputed(topic, create) as Value;

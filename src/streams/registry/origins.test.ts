@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { registered } from "../../common/schemas/codec/testing/codecs.ts";
-import { originOf, refuseAmbiguous, versionsKeepingType, withOrigin } from "./origins.ts";
+import { copiedOriginOf, originOf, versionsKeepingType, withOrigin } from "./origins.ts";
 import { SchemaVersion } from "./schema-version.ts";
 
 const versionOf = (id, messages, message?) =>
@@ -28,11 +28,10 @@ test("a message is found by its name, and converted only on request", () => {
   expect(() => keeping({ url: "b" }, { version: versionOf(4, ORDER), followsInput: true })).toThrow("read as Cancel");
 });
 
-test("only a value that may be a copy of another message is refused", () => {
-  const read = new Set(["Order", "Cancel"]);
-  expect(() => refuseAmbiguous({ id: 1 }, both, read)).toThrow("It has the fields of Cancel");
-  for (const value of [{ id: 1, item: "" }, {}]) refuseAmbiguous(value, both, read);
-  refuseAmbiguous({ id: 1 }, both, new Set(["Order"]));
+test("a spread keeps the origin of another message than the serde's own", () => {
+  const other = { ...origin, isOtherMessage: true };
+  const { id: _, ...copy } = withOrigin({ id: 1 }, other);
+  expect([copiedOriginOf(copy), copiedOriginOf({ ...withOrigin({ id: 1 }, origin) })]).toEqual([other, undefined]);
 });
 
 test("a time keeps its instant in a schema with another unit, or is not written", () => {

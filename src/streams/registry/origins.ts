@@ -2,7 +2,8 @@
  * Where a decoded object comes from, and what follows from that when it is written. One Protobuf file may have an `Order`
  * and a `Cancellation` with the same fields, so the fields alone do not say what a value is.
  */
-import { isObject, type JsonValue } from "../../common/schemas/codec/json-value.ts";
+import { hiddenMember } from "../../common/schemas/codec/hidden-member.ts";
+import type { JsonValue } from "../../common/schemas/codec/json-value.ts";
 import type { SchemaVersion } from "./schema-version.ts";
 
 export interface Origin {
@@ -14,36 +15,28 @@ export interface Origin {
   readonly isResolved: boolean;
   /** The type that the serde's `schema` or `message` option names; null without either. */
   readonly declared: string | null;
+  /** It is a Protobuf message other than the one that the serde writes by default. */
+  readonly isOtherMessage: boolean;
+  /** It is a key from a store or an internal topic, which have every key as the serde's own message. */
+  readonly isStoredKey: boolean;
 }
 
-class Returning {
-  constructor(object: object) {
-    // biome-ignore lint/correctness/noConstructorReturn: a subclass then adds its private field to this object.
-    return object;
-  }
-}
-
-/** A private field is as invisible as an entry of a WeakMap, and costs a tenth. A copy of the object lacks it. */
-class WithOrigin extends Returning {
-  readonly #origin: Origin;
-
-  constructor(object: object, origin: Origin) {
-    super(object);
-    this.#origin = origin;
-  }
-
-  static of(object: object): Origin | undefined {
-    return #origin in object ? object.#origin : undefined;
-  }
-}
+const origins = hiddenMember<Origin>();
+/** Unlike the hidden member, a spread copies it. Only a value whose copies would change their type has it. */
+const COPIED_ORIGIN = Symbol("odradek.origin");
 
 /** The value must have just been decoded. */
 export function withOrigin(value: JsonValue, origin: Origin): JsonValue {
-  return typeof value === "object" && value !== null ? (new WithOrigin(value, origin) as unknown as JsonValue) : value;
+  if (typeof value !== "object" || value === null) return value;
+  origins.set(value, origin);
+  return origin.isOtherMessage ? Object.assign(value, { [COPIED_ORIGIN]: origin }) : value;
 }
 
-export const originOf = (value: JsonValue): Origin | undefined =>
-  typeof value === "object" && value !== null ? WithOrigin.of(value) : undefined;
+export const originOf: (value: JsonValue) => Origin | undefined = origins.get;
+
+/** Of a value that was copied with a spread, and perhaps changed. */
+export const copiedOriginOf = (value: JsonValue): Origin | undefined =>
+  (value as { [COPIED_ORIGIN]?: Origin } | null)?.[COPIED_ORIGIN];
 
 export interface Destination {
   readonly url: string;
@@ -76,24 +69,6 @@ export function versionsKeepingType(origin: Origin, destination: Destination): S
   if (!isPassedOn && !(isProtobuf && version.name !== null && origin.version.withMessage(version.name) !== null))
     return [];
   throw new TypeError(
-    `It was read as ${name}, which schema id ${version.id} does not have. To write it as ${version.name}, pass a copy of it.`,
+    `It was read as ${name}, which schema id ${version.id} does not have. To write it as ${version.name}, pass an object of your own, or a serde with that \`message\`.`,
   );
-}
-
-/**
- * An object without an origin is written as the file's first message. That is wrong for a copy of another message that
- * the application has read. `read` has the names of those. @throws TypeError if the value may be either
- */
-export function refuseAmbiguous(value: JsonValue, version: SchemaVersion, read: ReadonlySet<string>): void {
-  for (const name of read) {
-    const other = name === version.name ? null : version.withMessage(name);
-    const bytes = isObject(value) ? (other?.encodeIfValid(value) ?? null) : null;
-    if (other === null || bytes === null) continue;
-    // A copy has all fields that decoding gives.
-    if (Object.keys(other.decode(bytes) as object).some((field) => !Object.hasOwn(value as object, field))) continue;
-    throw new TypeError(
-      `It has the fields of ${name}, but would be written as ${version.name}, the first message of schema id ${version.id}. ` +
-        "Pass `message` to the serde, or change the decoded object instead of copying it.",
-    );
-  }
 }

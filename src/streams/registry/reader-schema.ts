@@ -39,6 +39,10 @@ export class ReaderSchema {
     this.#definition = schema.schemaType === "JSON" ? parseJson(schema.schema) : null;
   }
 
+  get schema(): RegisteredSchema {
+    return this.#schema;
+  }
+
   /** The full name of its type, or of its Protobuf message. */
   get name(): string | null {
     return this.#codec.name;

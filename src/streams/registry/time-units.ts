@@ -2,13 +2,13 @@
  * A value is written by the names of its fields. That changes a time which is a number in one unit, such as the bigint
  * of a `timestamp-micros`, if the other schema has that field in another unit.
  */
-import type { AvroType } from "../../common/schemas/avro/types.ts";
+import { type AvroType, branchName } from "../../common/schemas/avro/types.ts";
 import type { AvroCodec } from "../../common/schemas/codec/avro-codec.ts";
 import { AvroResolver } from "../../common/schemas/codec/avro-resolver.ts";
 import { timeScaleOf } from "../../common/schemas/codec/avro-times.ts";
 import { isDateType } from "../../common/schemas/codec/avro-types.ts";
 import { FIRST_MESSAGE } from "../../common/schemas/codec/framing.ts";
-import type { JsonValue } from "../../common/schemas/codec/json-value.ts";
+import type { JsonObject, JsonValue } from "../../common/schemas/codec/json-value.ts";
 import { PayloadError } from "../../common/schemas/codec/payload-error.ts";
 import { codecOf } from "../../common/schemas/codec/schema-codec.ts";
 import type { RegisteredSchema } from "../../common/schemas/codec/schema-source.ts";
@@ -41,6 +41,25 @@ export function unitConverter(from: RegisteredSchema, to: RegisteredSchema): Con
       throw new PayloadError(`it was read with schema id ${from.id}, whose times have other units: ${cause.message}`);
     }
   };
+}
+
+/** Whether a value has a bigint where the two schemas have times in different units. It could then be in either. */
+export function hasAmbiguousTime(value: unknown, from: AvroType, to: AvroType): boolean {
+  if (from.kind === "union" || to.kind === "union") {
+    const branchesOf = (type: AvroType): readonly AvroType[] => (type.kind === "union" ? type.branches : [type]);
+    const contentOf = (branch: AvroType): unknown => (value as JsonObject | null)?.[branchName(branch)] ?? value;
+    return branchesOf(from).some((a) => branchesOf(to).some((b) => hasAmbiguousTime(contentOf(a), a, b)));
+  }
+  if (typeof value === "bigint") return differInUnits(from, to, { style: "typed", targets: new Map() });
+  if (typeof value !== "object" || value === null) return false;
+  if (from.kind === "array" && to.kind === "array")
+    return Object.values(value).some((item) => hasAmbiguousTime(item, from.items, to.items));
+  if (from.kind === "map" && to.kind === "map")
+    return Object.values(value).some((item) => hasAmbiguousTime(item, from.values, to.values));
+  if (from.kind !== "record" || to.kind !== "record") return false;
+  return from.fields.some(({ name, type }) =>
+    to.fields.some((other) => other.name === name && hasAmbiguousTime((value as JsonObject)[name], type, other.type)),
+  );
 }
 
 interface Walk {

@@ -332,9 +332,25 @@ describe("with two messages in one Protobuf file", () => {
     expect(await pass("two-b", stored, { message: "Cancel" })).toEqual(["02021001", "02021007"]);
   });
 
-  test("a copy or a stored key that would become the first message is refused", async () => {
-    const copied = (stream) => stream.mapValues((value) => ({ ...value }));
-    await expect(pass("two-c", copied)).rejects.toThrow("It has the fields of Cancel");
+  test("a copy stays what it is, unless it has the fields of the first message", async () => {
+    const copied = (more) => (stream) => stream.mapValues((value) => ({ ...value, ...more }));
+    expect((await pass("two-c", copied({})))[1]).toBe("02021007");
+    expect((await pass("two-f", copied({}), { message: "Order" }))[1]).toBe("02021007");
+    expect((await pass("two-g", copied({ item: 1 })))[1]).toBe("0008071001");
+    expect((await pass("two-h", (stream) => stream.mapValues(({ id }) => ({ id }))))[1]).toBe("000807");
+  });
+
+  test("a message that is taken out of another keeps its type", async () => {
+    const file = withFile({ schema: `${schema} message Envelope { Cancel cancel = 1; }` });
+    const reading = typedTopic("two-i", {
+      value: withFile({ schema: `${schema} message Envelope { Cancel cancel = 1; }`, message: "Envelope" }),
+    });
+    const { value } = await reading.decode((await reading.encode([{ value: { cancel: { id: 7 } } }])).messages[0]);
+    const [sent] = (await typedTopic("two-j", { value: file }).encode([{ value: value.cancel }])).messages;
+    expect(Buffer.from(sent.value).toString("hex", 5)).toBe("02021007");
+  });
+
+  test("a stored key that would become the first message is refused", async () => {
     const windowless = (stream, serdes) => stream.repartition(serdes);
     await expect(pass("two-d", windowless)).rejects.toThrow('Pass message: "Cancel" to the serde of the keys');
   });
@@ -359,4 +375,19 @@ describe("with two messages in one Protobuf file", () => {
       "02021007",
     ]);
   });
+});
+
+test("a copy with a time in another unit is refused, and one with a Date is written", async () => {
+  const withUnit = (unit) => {
+    const fields = [{ name: "at", type: ["null", { type: "long", logicalType: `timestamp-${unit}` }] }];
+    return JSON.stringify({ type: "record", name: "Timed", fields });
+  };
+  const older = typedTopic("units", { value: serde({ schema: withUnit("micros") }) });
+  const [message] = (await older.encode([{ value: { at: 2_000n } }])).messages;
+  await new RegistryClient({ url: broker.schemaRegistryUrl }).register("units-value", { schema: withUnit("millis") });
+  const topic = typedTopic("units", { value: serde() });
+  const { value } = await topic.decode(message);
+  await expect(topic.encode([{ value: { ...value } }])).rejects.toThrow("reads that field in another unit");
+  const [sent] = (await topic.encode([{ value: { at: new Date(2) } }])).messages;
+  expect((await topic.decode(sent)).value).toEqual({ at: new Date(2) });
 });

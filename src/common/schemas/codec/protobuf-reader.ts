@@ -7,6 +7,7 @@ import { create, type DescEnum, type DescMessage, fromBinary, ScalarType, toBina
 import { asBuffer, BinaryInput } from "./binary-input.ts";
 import { decimalValue, fromTwosComplement } from "./decimal.ts";
 import { generate, literal, literalKey } from "./generate.ts";
+import { messageNames } from "./hidden-member.ts";
 import { doubleValue, floatValue, type JsonObject, type JsonValue, narrowed, setMember } from "./json-value.ts";
 import { Budget, DEPTH_MAX, tooDeep, VALUES_MAX } from "./limits.ts";
 import type { ValueStyle } from "./payload-codec.ts";
@@ -100,7 +101,11 @@ export class ProtobufReader {
     };
     switch (wellKnownOf(type)) {
       case null:
-        return this.#prepareFields(type, style);
+        if (style !== "typed" || !resemblesAnother(type)) return this.#prepareFields(type, style);
+        return from<object>(style, (fields) => {
+          messageNames.set(fields, type.typeName);
+          return fields;
+        });
       case "Any":
         return from<{ type_url: string; value: Buffer }>("typed", (any, depth) =>
           this.#any(any.type_url, any.value, style, depth + 1),
@@ -212,6 +217,12 @@ export class ProtobufReader {
       return value;
     };
   }
+}
+
+/** The application may take such a message out of a record, and write it as a record of its own. */
+function resemblesAnother(type: DescMessage): boolean {
+  const names = new Set(type.fields.map(({ name }) => name));
+  return type.file.messages.some((other) => other !== type && other.fields.some(({ name }) => names.has(name)));
 }
 
 const byStyle = <Value>(): Record<ValueStyle, Map<DescMessage, Value>> => ({
@@ -361,6 +372,7 @@ function copyUnknownFields(from: unknown, to: object, { typeName }: DescMessage)
 function textOrFields(type: DescMessage, fields: JsonObject, style: ValueStyle): unknown {
   try {
     const text = toJson(type, create(type, fields));
+    if (Array.isArray(fields.paths) && fields.paths.some((path) => /^$|,/.test(path as string))) return fields;
     // The library prints the nanoseconds of a Duration whatever their size and sign.
     if (
       typeof fields.nanos !== "number" ||

@@ -139,6 +139,7 @@ test.each([
   ["a Value without a kind", "1a00", { v: Buffer.alloc(0) }],
   ["a Value that is NaN", "1a09 11000000000000f87f", { v: Number.NaN }],
   ["a path with a digit", "2205 0a03615f31", { mask: { paths: ["a_1"] } }],
+  ["an empty path", "2202 0a00", { mask: { paths: [""] } }],
   ["a Duration with two signs", "2a0d 0801 10ffffffffffffffffff01", { took: { seconds: 1n, nanos: -1 } }],
   ["a later value of a closed enum", "3000 3005", { e: ["X", 5] }],
   ["unknown fields", "3a02 7801 7a0161", { inner: { e: [] } }],
