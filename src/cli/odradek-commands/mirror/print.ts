@@ -61,13 +61,15 @@ function problemLines(mirror: string, { topic, pause, error, partitions }: Topic
     );
   }
   if (pause === null || pause.reason === "operator") return lines;
+  lines.push(`PAUSED ${topic} (${pause.reason}). ${pause.message}`);
+  // No resume ends a wait for schemas. Its message has the remedies.
+  if (pause.reason === "schemas") return lines;
   const lost = pause.partitions.filter(({ losesFrom, losesTo }) => losesTo > losesFrom);
   const otherwise = pause.reason === "removed" ? "deletes the topic" : "continues";
   const action = pause.partitions.some(({ recopies }) => recopies) ? "copies the topic again" : otherwise;
   const resume = `odradek mirror resume ${mirror} --topics '${topic.replaceAll(".", "\\.")}'`;
   return [
     ...lines,
-    `PAUSED ${topic} (${pause.reason}). ${pause.message}`,
     `  ${resume} --truncate ${action}, and removes ${lost.length === 0 ? "no records." : "from this cluster:"}`,
     ...lost.map(
       ({ partition, losesFrom, losesTo }) => `    partition ${partition}: offsets ${losesFrom} to ${losesTo - 1}`,
