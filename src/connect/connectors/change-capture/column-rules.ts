@@ -49,17 +49,19 @@ const truncation =
   (length: number): Change =>
   (column) => {
     if ((column.length ?? Infinity) <= length) return {};
-    return {
-      parameters: { truncateLength: String(length) },
-      map: (value) => (typeof value === "string" || value instanceof Uint8Array ? value.slice(0, length) : value),
-    };
+    const map = (value: Value): Value =>
+      typeof value === "string" || value instanceof Uint8Array ? value.slice(0, length) : value;
+    const defaultValue = column.defaultValue === undefined ? undefined : map(column.defaultValue);
+    return { parameters: { truncateLength: String(length) }, map, column: { ...column, defaultValue } };
   };
 
 /** A column that has no character type becomes a string, and the mask gets the database's text of its values. */
 function masking(mapOf: (column: ColumnDescription) => (value: Value) => Value, constant?: string): Change {
   return (own) => {
-    const asText = { type: textual(plain("string")), length: null, defaultValue: undefined };
-    const column = { ...own, ...(!own.isText && asText), ifUnavailable: constant ?? own.textIfUnavailable };
+    const asText = { type: textual(plain("string")), length: null };
+    const ifUnavailable = constant ?? own.textIfUnavailable;
+    // The schema would show the default, which is the value of each row that took it.
+    const column = { ...own, ...(!own.isText && asText), defaultValue: undefined, ifUnavailable };
     return { parameters: { masked: "true" }, map: mapOf(column), column };
   };
 }
