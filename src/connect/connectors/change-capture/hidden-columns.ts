@@ -38,6 +38,8 @@ export const hiddenStateSchema = v.object({
   columns: linksSchema,
   /** The same, where `column.include.list` has lacked the former name. */
   unlisted: v.optional(linksSchema, []),
+  /** A table, the columns that have been in its key, and the others that the column lists have left out. */
+  keys: v.optional(v.array(v.tuple([v.string(), v.array(v.string()), v.array(v.string())])), []),
 });
 
 export type MatchedTable = v.InferOutput<typeof matchedTableSchema>;
@@ -97,6 +99,7 @@ export class HiddenColumns {
   #formerTables = new Map<string, string[]>();
   #formerColumns: ColumnLinks = new Map();
   #unlistedColumns: ColumnLinks = new Map();
+  #keys = new Map<string, { readonly key: string[]; readonly leftOut: string[] }>();
 
   /** @throws ConfigError */
   constructor(config: RecordConfig, raw: RawConfig, warn: (message: string) => void) {
@@ -111,16 +114,18 @@ export class HiddenColumns {
   /** For the offset. Undefined if there is nothing to store. */
   get state(): HiddenState | undefined {
     const [columns, unlisted] = [storedLinks(this.#formerColumns), storedLinks(this.#unlistedColumns)];
-    const state = { matched: this.matched, tables: [...this.#formerTables], columns, unlisted };
+    const keys = [...this.#keys].map(([table, { key, leftOut }]): HiddenState["keys"][number] => [table, key, leftOut]);
+    const state = { matched: this.matched, tables: [...this.#formerTables], columns, unlisted, keys };
     return Object.values(state).every(({ length }) => length === 0) ? undefined : state;
   }
 
   restore(state: HiddenState | undefined): void {
-    const { matched = [], tables = [], columns = [], unlisted = [] } = state ?? {};
+    const { matched = [], tables = [], columns = [], unlisted = [], keys = [] } = state ?? {};
     this.#matched = new Map(matched.map((table) => [idOf(table), table]));
     this.#formerTables = new Map(tables.map(([table, formers]) => [table, [...formers]]));
     this.#formerColumns = restoredLinks(columns);
     this.#unlistedColumns = restoredLinks(unlisted);
+    this.#keys = new Map(keys.map(([table, key, leftOut]) => [table, { key, leftOut }]));
   }
 
   get matched(): MatchedTable[] {
@@ -177,7 +182,7 @@ export class HiddenColumns {
   /** `table` has, or may have, rows of `other`. `columns` are null if they are not known. */
   sharesRows(table: TableName, other: TableName, columns: readonly string[] | null): boolean {
     const [name, otherName] = [keyOf(table), qualifiedName(other)];
-    if (!this.hasRules || this.#tableNames(table).includes(otherName)) return false;
+    if (!this.hasRules || this.hasRulesOf(table, other)) return false;
     const gains = (column: string): boolean => {
       const setting = this.#hidingSetting(other, column);
       return setting !== undefined && setting !== this.#hidingSetting(table, column);
@@ -186,6 +191,10 @@ export class HiddenColumns {
     this.#formerTables.getOrInsert(name, []).push(otherName);
     this.onChange();
     return true;
+  }
+
+  hasRulesOf(table: TableName, other: TableName): boolean {
+    return this.#tableNames(table).includes(qualifiedName(other));
   }
 
   tableRenamed(former: TableName, table: TableName, columns: readonly string[] | null): void {
@@ -209,6 +218,40 @@ export class HiddenColumns {
     }
   }
 
+  /** Keys keep all their columns. This returns one that the column lists leave out, and that is new in the key. */
+  exposedByKey(table: MatchedTable, key: readonly string[]): string | undefined {
+    const tables = this.#tableNames(table);
+    const before = tables.map((each) => this.#keys.get(each.toLowerCase())).find(Boolean);
+    if (before === undefined) return undefined;
+    // A rename stores no link if the lists leave out both names.
+    const mayBeRenamed = before.key.some((column) => !table.columns.includes(column) && !this.includes(table, column));
+    return key.find((column) => {
+      if (this.includes(table, column)) return false;
+      const names = columnNames(this.#formerColumns, tables, column);
+      if (before.leftOut.includes(column)) return true;
+      if (names.some((name) => before.key.includes(name))) return false;
+      return !mayBeRenamed || names.some((name) => before.leftOut.includes(name));
+    });
+  }
+
+  /** Stores a key for `exposedByKey`, if the column lists leave out some of the table's columns. */
+  seeKey(table: MatchedTable, key: readonly string[]): void {
+    if (!this.hasRules) return;
+    const before = this.#keys.get(keyOf(table));
+    const excluded = table.columns.filter((column) => !this.includes(table, column));
+    if (before === undefined && (excluded.length === 0 || excluded.length === table.columns.length)) return;
+    const keyed = new Set([...(before?.key ?? []).filter((column) => table.columns.includes(column)), ...key]);
+    const seen = { key: [...keyed], leftOut: excluded.filter((column) => !keyed.has(column)) };
+    if (Bun.deepEquals(before, seen)) return;
+    this.#keys.set(keyOf(table), seen);
+    this.onChange();
+  }
+
+  /** As `seeKey`, for a table that has had no records under the rules yet. */
+  seeFirstKey(table: MatchedTable, key: readonly string[]): void {
+    if (!this.#tableNames(table).some((each) => this.#keys.has(each.toLowerCase()))) this.seeKey(table, key);
+  }
+
   /** No table has this name now. Its links stay, because a table that takes the name may have its rows. */
   forget(table: TableName): void {
     if (this.#matched.delete(idOf(table))) this.onChange();
@@ -218,7 +261,8 @@ export class HiddenColumns {
   unlink(table: TableName): void {
     const name = keyOf(table);
     if (this.#formerTables.values().some((formers) => formers.includes(qualifiedName(table)))) return;
-    if ([this.#formerTables.delete(name), this.#formerColumns.delete(name)].includes(true)) this.onChange();
+    const deleted = [this.#formerTables, this.#formerColumns, this.#keys].map((links) => links.delete(name));
+    if (deleted.includes(true)) this.onChange();
   }
 
   /**

@@ -148,7 +148,7 @@ export class RowFormats {
     return this.format(table, fields, "value", omission);
   }
 
-  /** The columns of the records' key, given the table's own `key`. Throws if a mask matches one of them. */
+  /** The columns of the records' key, given the table's own `key`. Throws if it would show a hidden column. */
   keyNames(table: TableName, columns: readonly string[], key: readonly string[]): string[] {
     const custom = this.keyPatterns.flatMap((pattern) => columns.filter((name) => pattern.test(fullName(table, name))));
     const names = [...new Set(custom.length > 0 ? custom : key)];
@@ -161,6 +161,17 @@ export class RowFormats {
           "Choose another key with message.key.columns, exclude the table, or take the column out of the mask",
       );
     }
+    if (custom.length > 0) return names;
+    const described = { schema: table.schema, name: table.name, columns: [...columns] };
+    const exposed = this.hidden.exposedByKey(described, key);
+    if (exposed !== undefined) {
+      throw new Error(
+        `${fullName(table, exposed)} is left out by column.exclude.list or column.include.list, but has become a ` +
+          "part of the table's key, which the records would show. Choose the records' key with message.key.columns, " +
+          "which may also name this column, or exclude the table",
+      );
+    }
+    this.hidden.seeKey(described, key);
     return names;
   }
 

@@ -1,6 +1,6 @@
 /** Tells `HiddenColumns` which names are those of one column, from the statements of the binlog. */
-import type { HiddenColumns } from "../change-capture/hidden-columns.ts";
-import type { TableName } from "../change-capture/table-filter.ts";
+import type { HiddenColumns, MatchedTable } from "../change-capture/hidden-columns.ts";
+import { idOf, type TableName } from "../change-capture/table-filter.ts";
 import type { MysqlConnection } from "../mysql/connection.ts";
 import type { SchemaHistory } from "./schema/history.ts";
 import type { Clause } from "./sql/clauses.ts";
@@ -22,18 +22,57 @@ export async function seeCatalog(
   earlier: SchemaHistory,
 ): Promise<void> {
   if (!hidden.hasRules) return;
-  const rows = await connection.query<[string, string, string]>(
-    `SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME FROM information_schema.COLUMNS
+  const rows = await connection.query<[string, string, string, string]>(
+    `SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, COLUMN_KEY FROM information_schema.COLUMNS
       WHERE TABLE_SCHEMA NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema') ORDER BY ORDINAL_POSITION`,
   );
-  const tables = Map.groupBy(rows, ([schema, name]) => `${schema}\0${name}`).values();
+  const tables = Array.from(Map.groupBy(rows, ([schema, name]) => `${schema}\0${name}`).values(), (own) => {
+    const [schema, name] = own[0] as [string, string, string, string];
+    const key = own.filter(([, , , kind]) => String(kind) === "PRI").map(([, , column]) => String(column));
+    return { schema: String(schema), name: String(name), columns: own.map(([, , column]) => String(column)), key };
+  });
+  const existed = (table: TableName): boolean => earlier.get(table) !== undefined;
+  const [stored, byId] = [hidden.matched, new Map(tables.map((table) => [idOf(table), table]))];
+  const added = tables.filter((table) => !hidden.lastSeen(table) && !existed(table));
+  const hiddenColumns = stored.map((table) => table.columns.filter((column) => hidden.hides(table, column)));
   hidden.seeAllAfterUnknownChanges(
-    Array.from(tables, (own) => {
-      const [schema, name] = own[0] as [string, string, string];
-      return { schema: String(schema), name: String(name), columns: own.map(([, , column]) => String(column)) };
-    }),
-    (table) => earlier.get(table) !== undefined,
+    tables.map(({ key: _, ...table }) => table),
+    existed,
   );
+
+  // MySQL has no ids of tables and columns, so the columns' order is all that shows a name that was used again.
+  for (const [at, before] of stored.entries()) {
+    const same = byId.get(idOf(before));
+    for (const { key, ...table } of same === undefined ? possibleSuccessors(hidden, before, added) : [same]) {
+      if (same === undefined) hidden.tableRenamed(before, table, before.columns);
+      for (const former of hiddenColumns[at] ?? []) {
+        for (const column of namesInPlaceOf(former, before.columns, table.columns))
+          if (!key.includes(column)) hidden.sameColumn(table, former, column);
+      }
+      hidden.see(table);
+    }
+  }
+}
+
+/** The new tables that a table which is gone may be: those that have got its rules, or else any that could hold it. */
+function possibleSuccessors<T extends MatchedTable>(hidden: HiddenColumns, gone: MatchedTable, added: T[]): T[] {
+  const related = added.filter(({ columns }) => columns.some((column) => gone.columns.includes(column)));
+  const alike = related.filter((table) => hidden.hasRulesOf(table, gone));
+  if (alike.length > 0) return alike;
+  return related.filter(({ schema, columns }) => schema === gone.schema && columns.length >= gone.columns.length);
+}
+
+/** If `former` is gone or has moved: the columns that stand where it stood among the others. */
+function namesInPlaceOf(former: string, before: readonly string[], now: readonly string[]): string[] {
+  const isOnlyRenamed =
+    now.length === before.length && now.every((column, at) => column === before[at] || !before.includes(column));
+  if (isOnlyRenamed) return now.filter((_, at) => before[at] === former);
+  const kept = before.filter((column) => column !== former && now.includes(column));
+  const precedes = (all: readonly string[], one: string, other: string): boolean =>
+    all.indexOf(one) < all.indexOf(other);
+  const isInPlace = (column: string): boolean =>
+    kept.every((other) => other === column || precedes(before, other, former) === precedes(now, other, column));
+  return now.includes(former) && isInPlace(former) ? [] : now.filter(isInPlace);
 }
 
 /** Takes the changes of all tables, because a rename can bring one that is not captured into the captured ones. */

@@ -77,7 +77,7 @@ export class ColumnLineage {
 
   /**
    * Call it before the first record. After a lost position, the server may be one that was restored from a dump, in
-   * which the stored oids and numbers are those of other tables and columns.
+   * which the stored oids and numbers are those of other tables and columns. So both they and the names count.
    */
   async start(isPositionLost: boolean): Promise<void> {
     const hidden = this.#hidden;
@@ -92,7 +92,9 @@ export class ColumnLineage {
     for (const shape of shapes) if (!seen.has(shape.oid) && !hidden.lastSeen(shape)) hidden.see(numbered(shape));
     if (isPositionLost) {
       const [tables, names] = [await loadTables(this.#query, "c.oid >= 16384"), new Set(shapes.map(idOf))];
+      const stored = hidden.matched;
       hidden.seeAllAfterUnknownChanges(tables.map(withoutParents), (table) => names.has(idOf(table)));
+      this.#follow(tables, stored);
     }
     await this.followAll();
   }
@@ -100,6 +102,7 @@ export class ColumnLineage {
   /** Also reads the tables that are not captured, because a rename or an attachment can make them so. */
   async followAll(): Promise<void> {
     if (!this.#hidden.hasRules) return;
+    for (const shape of this.#shapes()) this.#hidden.seeFirstKey(numbered(shape), shape.key);
     const tables = await loadTables(this.#query, "c.oid >= 16384");
     this.#follow(tables);
     const existing = new Set(tables.map(({ oid }) => oid));
@@ -193,9 +196,9 @@ export class ColumnLineage {
     return table;
   }
 
-  #follow(tables: readonly CatalogTable[]): void {
+  #follow(tables: readonly CatalogTable[], stored = this.#hidden.matched): void {
     const hidden = this.#hidden;
-    const seen = new Map(hidden.matched.map((table) => [table.oid, table]));
+    const seen = new Map(stored.map((table) => [table.oid, table]));
     for (const table of tables) {
       const before = seen.get(table.oid);
       if (before === undefined) {

@@ -26,6 +26,23 @@ export function hidingTests(flavor: string, database): void {
     expect((await source.take(1)).map(({ value }) => value.after)).toEqual([RENAMED]);
   });
 
+  test("a mask covers each column that it may mean after renames that the source has not read", async () => {
+    const db = await database(`CREATE TABLE a (id int PRIMARY KEY, old text, card text);
+      CREATE TABLE b (id int PRIMARY KEY, card text, note text); CREATE TABLE c (id int PRIMARY KEY, card text);
+      CREATE TABLE d LIKE b; CREATE TABLE e LIKE b;
+      ${[..."abcde"].map((table) => `INSERT INTO ${table} (id, card) VALUES (1, 'secret')`).join(";")}`);
+    const settings = { "column.mask.with.3.chars": `${db.name}.[a-e].card`, "snapshot.mode": "always" };
+    const first = db.startAtDefaults(settings);
+    await first.streaming();
+    await first.stop();
+    await db.query(`ALTER TABLE a DROP old; ALTER TABLE a RENAME COLUMN card TO old;
+      ALTER TABLE b CHANGE card note text, CHANGE note card text; ALTER TABLE c CHANGE card pan text, ADD more int;
+      ALTER TABLE d CHANGE card pan text, CHANGE note remark text; RENAME TABLE c TO c2, d TO d2`);
+    const rows = (await db.startAtDefaults(settings, first.offset).take(5)).map(({ value }) => value.after);
+    expect(JSON.stringify(rows)).not.toContain("secret");
+    expect(rows.at(-1)).toEqual({ id: 1, card: "***", note: null });
+  });
+
   test("masks and exclusions follow a partition into the table that it is exchanged with", async () => {
     const db = await database(`${TABLE}; CREATE TABLE y LIKE x; ALTER TABLE x PARTITION BY HASH (id) PARTITIONS 1`);
     const source = db.startAtDefaults(masksOf(db));

@@ -136,6 +136,63 @@ export function hidingTests({ database, start }: Sources): void {
     expect(value.after).toEqual({ id: 1, pan: "***", note: "open" });
   });
 
+  test("a mask follows its column's number while the position is lost", async () => {
+    const db = await database(`CREATE TABLE a (id int PRIMARY KEY, old text DEFAULT '', card text);
+      CREATE TABLE b (id int PRIMARY KEY, card text, note text DEFAULT 'open');
+      CREATE TABLE c (id int PRIMARY KEY, card text);
+      CREATE TABLE d (LIKE b INCLUDING ALL);
+      ${[..."abcd"].map((table) => `INSERT INTO ${table} (id, card) VALUES (1, 'secret')`).join(";")}`);
+    const settings = { "column.mask.with.3.chars": "public.[abcd].card", "snapshot.mode": "when_needed" };
+    const first = start(db, { ...settings, "slot.drop.on.stop": "true" });
+    await first.streaming();
+    await first.stop();
+    await db.query(`ALTER TABLE a DROP old; ALTER TABLE a RENAME card TO old;
+      ALTER TABLE b RENAME card TO was; ALTER TABLE b RENAME note TO card; ALTER TABLE b RENAME was TO note;
+      ALTER TABLE c RENAME card TO pan; ALTER TABLE c ADD more int; ALTER TABLE c RENAME TO c2;
+      ALTER TABLE d RENAME card TO pan; ALTER TABLE d RENAME note TO text; ALTER TABLE d RENAME TO d2`);
+    expect((await start(db, settings, first.offset).take(4)).map(({ value }) => value.after)).toEqual([
+      { id: 1, old: "***" },
+      { id: 1, note: "***", card: "***" },
+      { id: 1, pan: "***", more: null },
+      { id: 1, pan: "***", text: "open" },
+    ]);
+  });
+
+  test("an excluded column that becomes the key is not sent until message.key.columns chooses a key", async () => {
+    const db = await database(PLAIN);
+    const first = start(db, MASK);
+    await first.streaming();
+    await first.stop();
+    await db.query(`ALTER TABLE x DROP CONSTRAINT x_pkey, ADD PRIMARY KEY (pin)`);
+    const refusing = start(db, MASK, first.offset);
+    const reason = "public.x.pin is left out by column.exclude.list";
+    expect(await refusing.pollUntil((all) => all.length > 0 || refusing.tables[0]?.reason.includes(reason))).toEqual(
+      [],
+    );
+    await db.query(row(2).replace("'secret', 'open'", "'secret too', 'open'"));
+    expect(await refusing.failure()).toContain(reason);
+    await refusing.stop();
+    const [{ key }] = await start(db, { ...MASK, "message.key.columns": "public.x:id" }, first.offset).take(1);
+    expect(Object.keys(key)).toEqual(["id"]);
+  });
+
+  test("an excluded column that was the key from the start stays in it, also under a new name", async () => {
+    const db = await database(PLAIN);
+    const source = start(db, { "column.exclude.list": "public.x.(id|pin)" });
+    expect((await source.streaming()).map(({ key }) => key)).toEqual([{ id: 1 }]);
+    await db.query(rename("id", "number"));
+    expect((await source.take(1))[0].key).toEqual({ number: 1 });
+  });
+
+  test("a schema does not show the default of a masked or truncated column", async () => {
+    const db =
+      await database(`CREATE TABLE x (id int PRIMARY KEY, card text DEFAULT 'secret', note text DEFAULT 'secret');
+      INSERT INTO x VALUES (1)`);
+    const [{ valueSchema }] = await start(db, { ...MASK, "column.truncate.to.2.chars": "public.x.note" }).streaming();
+    const { fields } = valueSchema.fields.find(({ name }) => name === "after").schema;
+    expect(fields.map(({ schema }) => schema.defaultValue)).toEqual([undefined, undefined, "se"]);
+  });
+
   test("a column that an include list lacks stays out when it takes a listed name", async () => {
     const db = await database(PLAIN);
     const source = start(db, { "column.include.list": "public.x.(id|note)" });
