@@ -117,6 +117,16 @@ test.each([
   expect(configs.get("a")).toEqual(stored);
 });
 
+test("a change of a column rule or of the key's columns keeps the secrets", async () => {
+  const rules = {
+    "column.mask.with.4.chars": "s.t.a",
+    "column.truncate.to.2.chars": "s.t.b",
+    "message.key.columns": "s.t:c",
+  };
+  expect((await send("PATCH /connectors/a/config", rules)).status).toBe(200);
+  expect(configs.get("a")).toEqual({ ...stored, ...rules });
+});
+
 test("a request for a reading keeps the secrets, whatever words its topic has", async () => {
   const request = { "odradek.reread.request.shop.public.authors": "1" };
   expect((await send("PATCH /connectors/a/config", request)).status).toBe(200);
