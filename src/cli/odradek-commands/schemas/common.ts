@@ -4,7 +4,7 @@ import { decodeText } from "../../../common/files/encoding.ts";
 import { type NewSchema, type RegistryClient, subjectPath } from "../../../common/schemas/codec/registry-client.ts";
 import type { SchemaReference } from "../../../common/schemas/references.ts";
 import type { RegisteredVersion } from "../../../common/schemas/registry-api.ts";
-import { clusterRegistry } from "../../frame/cluster-registry.ts";
+import { clusterRegistry, openRegistry } from "../../frame/cluster-registry.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { withConnectionDefaults } from "../../frame/profiles.ts";
 import { asCommandFailure, registryClientOf } from "../../frame/schema-registry-client.ts";
@@ -64,6 +64,10 @@ export async function connect(
   const file = found["command-config"];
   const properties = new Map(file === undefined ? [] : context.readProperties(file));
   if (options.url === undefined) for (const entry of await clusterRegistry(context)) properties.set(...entry);
+  if (options.url === undefined && file === undefined && found["bootstrap-server"] !== undefined) {
+    const own = await openRegistry(await context.connect(context.connection), true);
+    for (const entry of own ?? []) properties.set(...entry);
+  }
   const url = options.url ?? properties.get(URL_PROPERTY);
   if (url === undefined && (found["bootstrap-server"] ?? properties.get("bootstrap.servers")) !== undefined) {
     throw new ToolError(
