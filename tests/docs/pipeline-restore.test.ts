@@ -62,14 +62,16 @@ describe.skipIf(!hasPostgres())("a pipeline", () => {
   const isSettled =
     /copy +sink +RUNNING +1 +0 +0 +0\nlake +sink +RUNNING +1 +0 +0 +0\nshop +source +RUNNING +1 +- +0 +0/;
 
-  async function expectEqual(rows) {
+  async function expectEqual(orders, others = {}) {
+    const tables = { orders, ...others };
     const printed = await run(compare.replaceAll("\n", " --wait-ms 60000\n")).catch((failure) => {
       throw new Error(`${failure.message}\n${worker.output.slice(-6_000)}`);
     });
-    expect(printed.match(/^EQUAL .*/gm)).toEqual([
-      `EQUAL    shop_public_orders: ${rows} rows`,
-      `EQUAL    kafka.shop_public_orders: ${rows} rows`,
-    ]);
+    expect(printed.match(/^EQUAL .*/gm)).toEqual(
+      ["", "kafka."].flatMap((prefix) =>
+        Object.entries(tables).map(([table, count]) => `EQUAL    ${prefix}shop_public_${table}: ${count} rows`),
+      ),
+    );
   }
 
   beforeAll(async () => {
@@ -143,7 +145,7 @@ describe.skipIf(!hasPostgres())("a pipeline", () => {
     const command = /odradek schemas compatibility \S+ NONE/;
     const shown = await prints("odradek connectors show shop", command);
     expect(shown).toContain("Task 0 is WAITING since");
-    await run(`${command.exec(shown)[0]} --url http://localhost:8092`);
+    await run(command.exec(shown)[0]);
     await expectEqual(100);
   });
 
@@ -158,8 +160,9 @@ describe.skipIf(!hasPostgres())("a pipeline", () => {
     await prints(list, isSettled);
     await run("odradek backup --to /var/backups/odradek");
     await shop.query(`DELETE FROM orders WHERE number <= 10; UPDATE orders SET total = 'later';
-      INSERT INTO orders VALUES (101, 'c', '1', 'n')`);
-    await expectEqual(91);
+      INSERT INTO orders VALUES (101, 'c', '1', 'n');
+      CREATE TABLE refunds (id int PRIMARY KEY); INSERT INTO refunds VALUES (1), (2)`);
+    await expectEqual(91, { refunds: 2 });
     await worker.stop();
     await node.stop();
     await shop.query("DELETE FROM orders WHERE number = 11; INSERT INTO orders VALUES (1, 'again', '1', 'n')");
@@ -167,9 +170,11 @@ describe.skipIf(!hasPostgres())("a pipeline", () => {
     await run(restore);
     await startWorker();
     await run(resume);
+    await prints("odradek connectors show lake", /FAILED.*kafka.shop_public_refunds.*drop this one/s);
+    await run(`rm -r "${shell.path}/lake/kafka/shop_public_refunds"; odradek connectors restart lake`);
     await prints(list, isSettled);
-    await expectEqual(91);
+    await expectEqual(91, { refunds: 2 });
     await shop.query("INSERT INTO orders VALUES (102, 'c', '1', 'n')");
-    await expectEqual(92);
+    await expectEqual(92, { refunds: 2 });
   });
 });

@@ -79,7 +79,8 @@ export class Claims {
       if (origin === null || origin.topicId !== known) {
         throw new Error(
           `Table ${this.#table} has ${name} of the topic with id ${known}, but the topic's id is ${topicId}: ` +
-            "it was created again, or is in another cluster. Write to a new table, or drop this one. Only if the topic " +
+            "it was created again, as after a restore from a backup that lacks it, or is in another cluster. " +
+            "Write to a new table, or rename or drop this one and restart the connector. Only if the topic " +
             "has none of the table's records may a connector with a new name write to it, or rows would be doubled.",
         );
       }
