@@ -28,12 +28,17 @@ export interface SchemaInUse {
 interface Found {
   readonly id: number;
   readonly guid?: string;
+  readonly subject: string;
   readonly version: number;
 }
 
 export const isDenied = (failure: unknown): boolean => statusOf(failure) === 403;
 
 const withoutContext = (subject: string): string => subject.slice(contextPrefixOf(subject).length);
+
+/** Tells the subjects of imported schemas apart. After a collision, two schemas would only share a subject. */
+const hashOf = (text: string): string =>
+  (Array.from(text).reduce((hash, each) => (Math.imul(hash, 31) + each.charCodeAt(0)) | 0, 0) >>> 0).toString(16);
 
 export class SchemaTranslation {
   /** The subjects that have got a version, or in a dry run would get one. */
@@ -62,7 +67,6 @@ export class SchemaTranslation {
       (failure) => (isDenied(failure) ? null : Promise.reject(failure)),
     );
     try {
-      // A new version would become the subject's latest, so a subject that is in use gets none without need.
       if (meaning === "same" && (await this.#isInUse(subject))) return key;
       const found = await this.#register(subject, schema, schema, new Map());
       if (meaning === "same") return key;
@@ -94,13 +98,17 @@ export class SchemaTranslation {
     return (await this.#registry.request("GET", `${subjectPath(subject)}/versions`).catch(nullIfMissing)) !== null;
   }
 
-  /** The references come first, each under its own subject, where it may get another version than it had. */
+  /**
+   * The references come first, where they may get other versions than they had. A new version would become the latest,
+   * which producers write with, so a subject that is in use gets none: the schema gets a subject of its own.
+   */
   async #register(
     subject: string,
-    { schemaType, schema, metadata, ruleSet, references: theirs = [] }: ExportedVersion,
+    exported: ExportedVersion,
     root: ExportedSchema,
     visited: Map<ExportedVersion, Found | null>,
   ): Promise<Found | null> {
+    const { schemaType, schema, metadata, ruleSet, references: theirs = [] } = exported;
     const references: SchemaReference[] = [];
     for (const reference of theirs) {
       const referenced = referencedBy(root, reference);
@@ -110,19 +118,39 @@ export class SchemaTranslation {
         visited.set(referenced, null); // ends a cycle, which an edited file can have
         visited.set(referenced, await this.#register(name, referenced, root, visited));
       }
-      const version = visited.get(referenced)?.version;
-      if (version !== undefined) references.push({ name: reference.name, subject: name, version });
+      const found = visited.get(referenced);
+      if (found) references.push({ name: reference.name, subject: found.subject, version: found.version });
     }
     const isComplete = references.length === theirs.length;
     const body = { schemaType, schema, references, metadata, ruleSet };
-    const lookUp = (): Promise<Found> => this.#registry.request("POST", subjectPath(subject), body);
-    const existing = isComplete ? await lookUp().catch(nullIfMissing) : null;
+    if (!isComplete && !this.#isDryRun) throw new Error("Its references form a cycle");
+    const lookUp = async (name: string): Promise<Found | null> =>
+      isComplete ? this.#registry.request<Found>("POST", subjectPath(name), body).catch(nullIfMissing) : null;
+    const add = async (name: string): Promise<Found | null> => {
+      if (!this.#isDryRun) await this.#registry.request("POST", `${subjectPath(name)}/versions`, body);
+      this.changedSubjects.add(name);
+      return this.#isDryRun ? null : this.#registry.request<Found>("POST", subjectPath(name), body);
+    };
+    const existing = await lookUp(subject);
     if (existing !== null) return existing;
-    if (!this.#isDryRun) {
-      if (!isComplete) throw new Error("Its references form a cycle");
-      await this.#registry.request("POST", `${subjectPath(subject)}/versions`, body);
-    }
-    this.changedSubjects.add(subject);
-    return this.#isDryRun ? null : lookUp();
+    if (!(await this.#isInUse(subject))) {
+      try {
+        return await add(subject);
+      } catch (cause) {
+        // Two versions of a valid history can be incompatible without those between them, which no record has used.
+        if (statusOf(cause) !== 409) throw cause;
+      }
+    } else if (exported === root && isComplete) await this.#requireCompatible(subject, body);
+    const own = `${this.#topic}-imported.${hashOf(JSON.stringify(body))}`;
+    return (await lookUp(own)) ?? add(own);
+  }
+
+  /** The topic's readers expect what its subject would accept. */
+  async #requireCompatible(subject: string, body: object): Promise<void> {
+    const path = `/compatibility${subjectPath(subject)}/versions?verbose=true`;
+    const result = await this.#registry.request<{ is_compatible: boolean; messages?: string[] }>("POST", path, body);
+    if (result.is_compatible) return;
+    const reason = ["It is incompatible with that subject", ...(result.messages ?? []).slice(0, 1)].join(": ");
+    throw Object.assign(new Error(reason), { status: 409 });
   }
 }

@@ -1,14 +1,17 @@
 /** Adds each schema to the first record of an export that uses it. The console runs this too. */
+import { isEvidence } from "../foreign-schemas/evidence.ts";
 import {
   type ExportedSchema,
   fetchSchema,
   keyText,
+  nullIfMissing,
   RECORD_PARTS,
   type RecordPart,
   type RegistryApi,
   type SchemaKey,
 } from "../foreign-schemas/exported-schema.ts";
 import { type Base64Record, schemaHeaderIn, schemaKeyIn } from "../foreign-schemas/prefixes.ts";
+import { isDenied } from "../foreign-schemas/translation.ts";
 import type { Annotations, Decoded } from "../search/types.ts";
 import { contentOf } from "./record-file.ts";
 
@@ -54,20 +57,37 @@ export class SchemaExport {
       this.#done[part].add(key);
       wanted = [...(wanted ?? []), [part, key]];
     }
-    return wanted && this.#fetch(wanted);
+    return wanted && this.#fetch(wanted, contentOf(record));
   }
 
-  async #fetch(wanted: readonly [RecordPart, SchemaKey][]): Promise<SchemaMembers> {
+  async #fetch(wanted: readonly [RecordPart, SchemaKey][], record: Base64Record): Promise<SchemaMembers> {
     const members: SchemaMembers = {};
     for (const [part, key] of wanted) {
       try {
         const schema = await fetchSchema(this.#registry, key, `${this.#topic}-${part}`);
         if (schema === null) throw new Error("it is not registered");
-        members[`${part}Schema`] = schema;
+        members[`${part}Schema`] = await this.#withEvidence(schema, { ...record, topic: this.#topic }, part, key);
       } catch (cause) {
         this.#onFailure(`${keyText(key)} could not be read: ${(cause as Error).message.replace(/\.$/, "")}`);
       }
     }
     return members;
+  }
+
+  /** Of the subjects that have the schema, it names one that tells an import that the record uses it. */
+  async #withEvidence(
+    schema: ExportedSchema,
+    record: Base64Record & { readonly topic: string },
+    part: RecordPart,
+    key: SchemaKey,
+  ): Promise<ExportedSchema> {
+    if (typeof key === "string" || (schema.subject !== undefined && isEvidence(schema, record, part, key)))
+      return schema;
+    const versions = await this.#registry
+      .request<{ subject: string; version: number }[]>("GET", `/schemas/ids/${key}/versions?deleted=true`)
+      .catch((failure) => (isDenied(failure) ? null : nullIfMissing(failure)));
+    const found = versions?.find(({ subject }) => isEvidence({ ...schema, subject }, record, part, key));
+    const { subject, version } = found ?? versions?.[0] ?? schema;
+    return { ...schema, subject, version };
   }
 }

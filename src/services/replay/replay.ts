@@ -24,6 +24,8 @@ export interface ReplayOptions {
   readonly includesUncommitted: boolean;
   /** The records may be from another cluster. They are in base64. */
   readonly isFromFile?: boolean;
+  /** The records of a file are sent as they are, and no registry is asked. */
+  readonly keepsSchemaIds?: boolean;
   /** No schema is registered. The target must not store the records either. */
   readonly isDryRun?: boolean;
   /** For a replay in several parts. */
@@ -73,7 +75,7 @@ export async function replay<Field extends Content>(
   tally.leftOut += all.length - wanted.length;
   try {
     let records: readonly Replayed<Content>[] = wanted;
-    if (options.isFromFile) {
+    if (options.isFromFile && !options.keepsSchemaIds) {
       const outcome = await withTargetSchemas(target, records as readonly Replayed[], options.isDryRun === true);
       ({ records, subjects: tally.subjects, unchecked: tally.unchecked } = outcome);
     }

@@ -14,6 +14,8 @@ const directory = mkdtempSync(join(tmpdir(), "odradek-other-cluster-"));
 const [ORDER, SWAPPED] = [avro("Order", "order", "cents"), avro("Swapped", "cents", "order")];
 const DECODED = '{"order":17,"cents":9900}';
 const order = (id) => Uint8Array.of(0, 0, 0, 0, id, 34, 0xd8, 0x9a, 0x01);
+/** 20,024,925 as a 64-bit number, which also decodes with id 1. */
+const LONG = Uint8Array.of(0, 0, 0, 0, 1, 0x31, 0x8e, 0x5d);
 let [source, target] = [null, null];
 
 async function startSite(clusterId, settings = {}) {
@@ -61,14 +63,15 @@ async function startSite(clusterId, settings = {}) {
   };
 }
 
-/** In the source: `orders` and `dead` use id 1, `items` id 2, and `zeros` only begins like id 1. */
+/** In the source: `orders` and `dead` use id 1, `items` id 2, and `zeros` and `longs` only begin like id 1. */
 beforeAll(async () => {
   const secured = withUsers(["clerk"]);
   [source, target] = await Promise.all(["A", "Q"].map((last) => startSite(`AAAAAAAAAAAAAAAAAAAAB${last}`, secured)));
   await source.register("orders-value", ORDER);
   await source.register("items-value", avro("Item", "order", "cents"));
   await source.fill("orders", [null, order(1)], [null, order(1)]);
-  await source.fill("dead", [null, order(1)]);
+  await source.fill("dead", [null, order(1), [{ key: "__connect.errors.topic", value: Buffer.from("orders") }]]);
+  await source.fill("longs", [LONG, LONG]);
   await source.fill("items", [null, order(2)]);
   await source.fill("zeros", [null, Uint8Array.of(0, 0, 0, 0, 1, 0xff, 0xff)]);
   await target.register("people-value", SWAPPED);
@@ -91,9 +94,10 @@ test("a mirror's topic waits at a conflict, and one command copies the ids that 
   await send({
     action: "create",
     source: { properties: source.propertiesOf("admin") },
-    topics: "orders|dead|items|zeros",
+    topics: "orders|dead|items|zeros|longs",
   });
   await until(async () => (await target.read("zeros")) !== "" && (await target.read("items")) !== "");
+  await until(async () => (await target.exported("longs")).includes(LONG.toBase64()));
   const waits = { pause: { reason: "schemas", message: expect.stringContaining("--other-registry") } };
   expect(await topics()).toMatchObject({ orders: waits, dead: waits, items: { missingSchemaIds: [2] } });
   expect((await target.run("mirror resume m")).stderr).toContain("orders stays paused");
@@ -114,7 +118,7 @@ test("a mirror's topic waits at a conflict, and one command copies the ids that 
   expect((await target.run("mirror alter m --other-registry")).exitCode).toBe(0);
   await until(async () => (await topics()).orders.partitions[0].endOffset === 2);
   await send({ action: "delete", force: true });
-  await target.run("topics --delete --topic orders|dead|items|zeros");
+  await target.run("topics --delete --topic orders|dead|items|zeros|longs");
 });
 
 test("a mirror that may not read the source's schemas copies, and says what it has not checked", async () => {
@@ -141,6 +145,7 @@ test("a restore refuses the topics with a conflict, and brings the others' schem
   expect(await target.read("goods")).toBe(DECODED);
   expect((await target.registry("GET /subjects/goods-value/versions/1")).body.id).toBe(2);
   expect(await target.exported("zeros")).toContain('"value":"AAAAAAH//w=="');
+  expect(await target.exported("longs")).toContain(`"value":"${LONG.toBase64()}"`);
   const elsewhere = await target.run("restore --from all --topics orders --rename orders=o2 --other-registry");
   expect(elsewhere.exitCode).toBe(0);
   const unchecked = await target.run("restore --from all --topics orders --rename orders=c-orders", "", "clerk");
@@ -151,6 +156,7 @@ test("a restore refuses the topics with a conflict, and brings the others' schem
 
 test("an import writes the target's ids, also in a header, and a dry run registers nothing", async () => {
   const header = { key: "__value_schema_id", value: order(1).subarray(0, 5) };
+  await source.register("both-key", avro("Item", "order", "cents"));
   await source.fill("both", [order(2), order(1).subarray(5), [header]], [order(2), order(1)]);
   const lines = (await source.run("search both")).stdout.trimEnd().split("\n");
   expect(lines.map((line) => line.match(/"(key|value)Schema"/g))).toEqual([['"keySchema"', '"valueSchema"'], null]);
@@ -183,7 +189,7 @@ test("an import refuses an edited text, another schema's id, and an incompatible
   }
   expect((await source.run("replay --file - --to orders", bare)).stdout).toBe("Sent 1 record to orders.\n");
   const plain = numbers + (await source.exported("zeros"));
-  expect((await target.run("replay --file - --to strict", plain)).stdout).toBe("Sent 2 records to strict.\n");
+  expect((await target.run("replay --file - --to strict", plain)).stdout).toStartWith("Sent 2 records to strict");
   expect((await target.exported("strict")).match(/"value":".*?"/g)).toEqual(plain.match(/"value":".*?"/g));
   await target.fill("c-in");
   expect((await target.run("replay --file - --to c-in", file, "clerk")).exitCode).toBe(0);
@@ -191,6 +197,65 @@ test("an import refuses an edited text, another schema's id, and an incompatible
   const unchecked = "schema id 1 keep their bytes unchecked, because";
   expect((await target.run("replay --file - --to c-in", bare, "clerk")).stdout).toContain(`${unchecked} you may not`);
   expect((await target.run("replay --file - --to c-in", file, "clerk", false)).stdout).toContain(`${unchecked} no`);
+});
+
+test("an import keeps numbers that decode with a schema, and says which ids it has not checked", async () => {
+  await source.fill("keyed", [LONG, order(1)]);
+  await source.register("keyed-value", ORDER);
+  const unchecked = "begin like schema id 1 keep their bytes unchecked";
+  for (const [topic, file, expected] of [
+    ["i-longs", await source.exported("longs"), { key: LONG.toBase64(), value: LONG.toBase64() }],
+    ["i-keyed", await source.exported("keyed"), { key: LONG.toBase64(), valueDecoded: { text: DECODED } }],
+    ["i-raw", (await source.run("consume dead --exit --json --raw")).stdout, { valueDecoded: { schemaId: 1 } }],
+  ]) {
+    await target.fill(topic);
+    expect((await target.run(`replay --file - --to ${topic}`, file)).stdout).toContain(unchecked);
+    expect(JSON.parse(await target.exported(topic))).toMatchObject(expected);
+  }
+  await target.fill("i-dead");
+  await target.run("replay --file - --to i-dead", await source.exported("dead"));
+  expect(await target.read("i-dead")).toBe(DECODED);
+});
+
+test("an unreachable registry fails only a file with schemas", async () => {
+  const closed = Bun.listen({ hostname: "127.0.0.1", port: 0, socket: { data() {} } });
+  const line = `replay --file - --to offline --schema-registry-url http://127.0.0.1:${closed.port}`;
+  closed.stop(true);
+  await source.fill("offline");
+  const file = await source.exported("again");
+  expect((await source.run(line, file)).stderr).toContain("add --keep-schema-ids");
+  expect((await source.run(`${line} --keep-schema-ids`, file)).stdout).toBe("Sent 2 records to offline.\n");
+  expect((await source.run(line, file.split("\n")[1])).stdout).toMatch(/^Sent 1 record .* cannot be reached/);
+});
+
+test("an import keeps a subject's latest version, and takes a history with a gap", async () => {
+  const version = (...more) => ({
+    schema: JSON.stringify({ type: "record", name: "V", fields: [{ name: "id", type: "long" }, ...more] }),
+  });
+  const ids = [];
+  for (const each of [
+    version({ name: "x", type: "int" }),
+    version(),
+    version({ name: "x", type: "string", default: "" }),
+  ])
+    ids.push(await source.register("gap-value", each));
+  await source.fill(
+    "gap",
+    [null, Uint8Array.of(0, 0, 0, 0, ids[0], 2, 4)],
+    [null, Uint8Array.of(0, 0, 0, 0, ids[2], 2, 0)],
+  );
+  await target.fill("gap");
+  expect((await target.run("replay --file - --to gap", await source.exported("gap"))).stderr).toBe("");
+  expect(await target.read("gap")).toBe('{"id":1,"x":2}\n{"id":1,"x":""}');
+
+  await source.fill("late", [null, Uint8Array.of(0, 0, 0, 0, await source.register("late-value", version()), 2)]);
+  await target.fill("late");
+  const latest = await target.register("late-value", version({ name: "note", type: "string", default: "" }));
+  const file = await source.exported("late");
+  expect((await target.run("replay --file - --to late", file)).stdout).toContain("new schemas in late-imported.");
+  expect((await target.run("replay --file - --to late", file)).stdout).toBe("Sent 1 record to late.\n");
+  expect((await target.registry("GET /subjects/late-value/versions/latest")).body.id).toBe(latest);
+  expect(await target.read("late")).toBe('{"id":1}\n{"id":1}');
 });
 
 test("the console's check decodes with the node's registry", async () => {

@@ -141,7 +141,10 @@ function withoutSkipping(schemas: SchemaDecoders): SchemaDecoders {
       } catch (cause) {
         if (!(cause instanceof RecordSkipped)) throw cause;
         const where = `the ${part} at offset ${record.offset} of partition ${record.partition}`;
-        throw new CommandFailed(`Cannot decode ${where}: ${cause.message}. --raw prints the stored bytes.`, { cause });
+        throw new CommandFailed(
+          `Cannot decode ${where}: ${cause.message}. --raw prints the stored bytes. An import cannot check their schema ids.`,
+          { cause },
+        );
       }
     },
   };

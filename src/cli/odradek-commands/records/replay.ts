@@ -50,6 +50,7 @@ const specs = {
   after: { value: "cursor", help: "Leave out what an earlier replay of the topic has read. It prints this cursor." },
   "keep-partitions": { help: "Keep each record's partition number. By default a key goes where the target has it." },
   "keep-timestamps": { help: "Keep the timestamps. By default records get the current time." },
+  "keep-schema-ids": { needs: ["file"], help: "Send the bytes as they are. Check and register no schemas." },
   force: { needs: ["keep-timestamps"], help: "Also send records that the target's retention would delete at once." },
   "dry-run": { help: "Only count the records." },
   ...registryOptions,
@@ -82,6 +83,7 @@ export const command = tool({
       keepsPartitions: options["keep-partitions"],
       keepsTimestamps: options["keep-timestamps"],
       includesUncommitted: false,
+      keepsSchemaIds: options["keep-schema-ids"],
       isFromFile: file !== null,
       isDryRun,
       keyMemory: { newest: null },
@@ -105,7 +107,7 @@ export const command = tool({
         );
       } catch (cause) {
         // What is stored matters more than the kind of the failure.
-        if (!(cause instanceof ReplayCancelled)) throw new CommandFailed((cause as Error).message, { cause });
+        if (!(cause instanceof ReplayCancelled)) throw failureOf(cause as Error, file !== null);
         unsent = positions.slice(tally.stored - storedBefore);
         break;
       }
@@ -134,6 +136,12 @@ export const command = tool({
     return signalExitCode() ?? 0;
   },
 });
+
+function failureOf(cause: Error, isFromFile: boolean): CommandFailed {
+  const isOfRegistry = isFromFile && "isRegistryOutage" in cause;
+  const remedy = isOfRegistry ? " To send the bytes with the file's schema ids, add --keep-schema-ids." : "";
+  return new CommandFailed(cause.message + remedy, { cause });
+}
 
 interface Position {
   readonly partition: number;
