@@ -101,6 +101,8 @@ test("a mirror's topic waits at a conflict, and one command copies the ids that 
   const waits = { pause: { reason: "schemas", message: expect.stringContaining("--other-registry") } };
   expect(await topics()).toMatchObject({ orders: waits, dead: waits, items: { missingSchemaIds: [2] } });
   expect((await target.run("mirror resume m")).stderr).toContain("orders stays paused");
+  const { stdout: described } = await target.run("mirror describe m");
+  expect([described.includes("PAUSED orders (schemas)"), described.includes("--truncate")]).toEqual([true, false]);
   expect(await target.read("orders")).toBe("");
   await until(async () => (await target.run("status")).stdout.includes("mirror copy-schemas m"));
   expect((await target.run("mirror copy-schemas m", "", "clerk")).stderr).toContain("needs AlterConfigs");
