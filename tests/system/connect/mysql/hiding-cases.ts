@@ -26,7 +26,7 @@ export function hidingTests(flavor: string, database): void {
     expect((await source.take(1)).map(({ value }) => value.after)).toEqual([RENAMED]);
   });
 
-  test("a mask covers each column that it may mean after renames that the source has not read", async () => {
+  test("a mask covers each column that it may mean after renames outside the binlog", async () => {
     const db = await database(`CREATE TABLE a (id int PRIMARY KEY, old text, card text);
       CREATE TABLE b (id int PRIMARY KEY, card text, note text); CREATE TABLE c (id int PRIMARY KEY, card text);
       CREATE TABLE d LIKE b; CREATE TABLE e LIKE b;
@@ -35,9 +35,10 @@ export function hidingTests(flavor: string, database): void {
     const first = db.startAtDefaults(settings);
     await first.streaming();
     await first.stop();
-    await db.query(`ALTER TABLE a DROP old; ALTER TABLE a RENAME COLUMN card TO old;
+    await db.query(`SET sql_log_bin = 0; ALTER TABLE a DROP old; ALTER TABLE a RENAME COLUMN card TO old;
       ALTER TABLE b CHANGE card note text, CHANGE note card text; ALTER TABLE c CHANGE card pan text, ADD more int;
-      ALTER TABLE d CHANGE card pan text, CHANGE note remark text; RENAME TABLE c TO c2, d TO d2`);
+      ALTER TABLE d CHANGE card pan text, CHANGE note remark text; RENAME TABLE c TO c2, d TO d2;
+      SET sql_log_bin = 1`);
     const rows = (await db.startAtDefaults(settings, first.offset).take(5)).map(({ value }) => value.after);
     expect(JSON.stringify(rows)).not.toContain("secret");
     expect(rows.at(-1)).toEqual({ id: 1, card: "***", note: null });
