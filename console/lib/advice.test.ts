@@ -28,8 +28,9 @@ test.each([
   "mirror/coordinator/source-history.ts",
   "mirror/coordinator/topics.ts",
   "status/verdict/application-rules.ts",
+  "status/verdict/space-rules.ts",
 ])("the console shows the advice of %s without flags and REST calls", (file) => {
-  const flags = /--(force|truncate|failback|plain|consistent|topics|groups)|force=true/;
+  const flags = /--(force|truncate|failback|plain|consistent|topics|groups|shift-by)|force=true/;
   const advice = new RegExp(`${flags.source}|odradek (mirror|balance|brokers|connectors) |\`(GET|POST) `);
   const lines = adviceIn(file, advice);
   expect(lines).not.toEqual([]);

@@ -22,6 +22,7 @@ const rewordings: readonly (readonly [theirs: RegExp, ours: string])[] = [
   [/run odradek brokers undrain \S+(?=\.)/, "use Undrain"],
   [/with odradek mirror pause \S+ --topics/, "with “Pause” in their rows"],
   [/with `[^`]*mirror alter \S+ --topics PATTERN[^`]*`/, "under Edit"],
+  [/Reset the group's offsets with --shift-by 0/, "On the group's page, reset its offsets by a relative position of 0"],
   [/add --failback/, "tick “Fail back”"],
   [/again with --failback/, "again with “Fail back”"],
   [/with --plain/, "with “Keep every copied commit”"],

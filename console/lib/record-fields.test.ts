@@ -23,6 +23,8 @@ test.each([
   ["=1+1", `"'=1+1"`],
   ["  @SUM(A1)", `"'  @SUM(A1)"`],
   ["007", `"'007"`],
+  ["'007", `"''007"`],
+  ["1/2", `"'1/2"`],
   ['a,"b"\nc', `"a,""b""\nc"`],
   ["", '""'],
   [-5, "-5"],
@@ -70,4 +72,8 @@ test("long numbers are text, and a tombstone, an empty value and text that looks
     '"",false',
     '"base64:YmFzZTY0Og==",false',
   ]);
+});
+
+test("binary data that is valid UTF-8 is base64 too", () => {
+  expect(csvLines([recordOf("\0\0\0\x07")], [])[1]).toBe('0,1,2,,,"base64:AAAABw==",false\r\n');
 });

@@ -73,8 +73,11 @@ export function pathsIn(records: readonly StoredRecord[]): string[] {
   return [...paths];
 }
 
-/** A spreadsheet runs text that begins like a formula, and turns digits into a number, unless it has an apostrophe. */
-const NOT_TEXT = /^[\s\p{Cc}]*[=+\-@＝＋－＠]|^[\t\r]|^\s*[\d.][\d.,]*(e[+-]?\d+)?\s*$/iu;
+/**
+ * A spreadsheet runs text that begins like a formula, and turns digits into a number, unless it has an apostrophe. Text
+ * that begins with one gets another, so that two values never share a cell's text.
+ */
+const NOT_TEXT = /^[\s\p{Cc}]*[=+\-@＝＋－＠]|^['\t\r]|^\s*[\d.][\d.,/]*(e[+-]?\d+)?\s*$/iu;
 
 /** A spreadsheet keeps this many digits of a number. */
 const DIGITS_MAX = 15;
@@ -91,9 +94,11 @@ function csvCell(value: unknown): string {
 function wholeOf(record: StoredRecord, part: Part): string | null {
   const data = record[part];
   if (typeof data !== "string") return null;
-  const text = isGuess(record[`${part}Decoded`]) ? null : textOf(record, part);
-  if (text !== null && !text.startsWith(BASE64_MARK)) return text;
-  return BASE64_MARK + (record[`${part}Encoding`] === "base64" ? data : new TextEncoder().encode(data).toBase64());
+  // The API sends all valid UTF-8 as text, also the four bytes of a small integer.
+  const bytes = record[`${part}Encoding`] === "base64" ? Uint8Array.fromBase64(data) : new TextEncoder().encode(data);
+  const decoded = record[`${part}Decoded`];
+  const text = isGuess(decoded) ? null : (decoded?.text ?? asText(bytes));
+  return text === null || text.startsWith(BASE64_MARK) ? BASE64_MARK + bytes.toBase64() : text;
 }
 
 /**

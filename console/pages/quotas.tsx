@@ -138,7 +138,8 @@ function QuotaDialog({ quota }: { quota: Quota | null }): JSX.Element {
     const limits = filled.map((kind) => [kind.key, form[kind.key]?.trim() ? numberOf(kind, form[kind.key]!) : null]);
     const values = changesIn(Object.fromEntries(limits), quota?.values ?? {});
     if (values === null) return NOTHING_CHANGED;
-    await request("PATCH", PATH, { entity, values });
+    const expected = Object.fromEntries(Object.keys(values).map((key) => [key, quota?.values[key] ?? null]));
+    await request("PATCH", PATH, { entity, values, expected });
     return "Saved the quota";
   };
   return (

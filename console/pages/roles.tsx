@@ -13,6 +13,7 @@ import {
 import { GROUP_PREFIX } from "../../protocol/principals.ts";
 import type { Acl } from "../../src/services/http/api-types.ts";
 import { API, request } from "../lib/api.ts";
+import { NOTHING_CHANGED } from "../lib/changes.ts";
 import { words } from "../lib/format.ts";
 import { FormDialog } from "../ui/dialog.tsx";
 import { type FormValues, Input, Select } from "../ui/fields.tsx";
@@ -22,8 +23,12 @@ import { choices, resourceOf } from "./acl-parts.tsx";
 export function GrantPreset(): JSX.Element {
   const [{ preset = "viewer", prefix }, setValues] = useState<FormValues>({});
   const submit = async (values: FormValues): Promise<string> => {
-    const { acls } = await request<{ acls: Acl[] }>("POST", `${API}/acls/preset`, values);
-    return `Granted ${values.preset} to ${acls[0]?.principal}`;
+    const { acls, isChanged } = await request<{ acls: Acl[]; isChanged: boolean }>(
+      "POST",
+      `${API}/acls/preset`,
+      values,
+    );
+    return isChanged ? `Granted ${values.preset} to ${acls[0]?.principal}` : NOTHING_CHANGED;
   };
   const all = grantsOf(preset as Preset, prefix?.trim());
   const granted = all.filter(({ resourceName }) => resourceName !== EXCEPT_INTERNAL);

@@ -32,7 +32,7 @@ const sources = {
   topic: "this topic",
   broker: "broker",
   cluster: "cluster default",
-  file: "properties file",
+  file: "set at startup",
   default: "default",
 };
 
@@ -132,11 +132,14 @@ function Actions(props: SettingProps): JSX.Element {
   );
 }
 
-async function change(
-  { path, setting: { name } }: SettingProps,
-  value: string | null,
-  scope?: string,
-): Promise<string> {
+async function change({ path, setting: shown }: SettingProps, value: string | null, scope?: string): Promise<string> {
+  const { name } = shown;
+  const { items } = await request<Page<Setting>>("GET", `${path}?limit=1000`);
+  const current = items.find((each) => each.name === name) ?? shown;
+  if (current.value !== shown.value)
+    throw new Error(
+      `${name} is ${current.value ?? "not set"} now. Nothing was saved: reload the page, and edit it again.`,
+    );
   await request("PATCH", withQuery(path, { scope }), { [name]: value });
   return `Changed ${name}`;
 }
@@ -162,7 +165,7 @@ function Reset(props: SettingProps): JSX.Element {
   const { name, source, inherited } = props.setting;
   const outcomes: Partial<Record<Setting["source"], string>> = {
     topic: "will follow the broker's value.",
-    broker: "will follow the cluster default, the properties file or the default on this broker.",
+    broker: "will follow the cluster default, the value set at startup or the default on this broker.",
     cluster: "will have no cluster default any more. This affects all brokers.",
   };
   const save = (): Promise<string> => change(props, null, source === "cluster" ? source : undefined);

@@ -3,7 +3,8 @@ import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";
 import type { Group, OffsetReset } from "../../../src/services/http/api-types.ts";
 import { groupPath, request } from "../../lib/api.ts";
-import { count, plural, sum } from "../../lib/format.ts";
+import { count, plural } from "../../lib/format.ts";
+import { effectOf } from "../../lib/reset-effect.ts";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { type FormValues, Input, optionalNumber, Select } from "../../ui/fields.tsx";
 import { partitionName } from "../../ui/kafka.tsx";
@@ -84,14 +85,6 @@ export function Reset({ group }: { group: Group }): JSX.Element {
       )}
     </FormDialog>
   );
-}
-
-function effectOf({ offsets }: OffsetReset): string {
-  const moves = offsets.map(({ previous, offset }) => offset - (previous ?? offset));
-  const repeated = sum(moves.map((move) => Math.max(0, -move)));
-  const unstarted = offsets.filter(({ previous }) => previous === null).length;
-  const others = unstarted === 0 ? "" : `, not counting ${plural(unstarted, "partition")} without an offset`;
-  return `${plural(repeated, "record")} read again, ${count(sum(moves) + repeated)} skipped${others}`;
 }
 
 const columns: Column<OffsetReset["offsets"][number]>[] = [

@@ -20,6 +20,14 @@ export function VerdictBadge({ verdict: { state, lagPerSecond } }: { verdict: Ve
 export function VerdictNotice({ group }: { group: Group }): JSX.Element | null {
   const { state, lagPerSecond, caughtUpInSeconds } = group.verdict;
   const change = `${compact(Math.abs(lagPerSecond ?? 0))} records a second`;
+  const beyond = group.offsets.find(({ offset, endOffset }) => endOffset !== null && (offset ?? 0) > endOffset);
+  if (state === "unknown" && beyond !== undefined) {
+    return (
+      <Notice tone="warn" title={`Its offset in ${partitionName(beyond)} is beyond the end of the log.`}>
+        A consumer starts there as its <code>auto.offset.reset</code> says. To choose the place, use Reset offsets.
+      </Notice>
+    );
+  }
   switch (state) {
     case "keeping-up":
       return (

@@ -21,8 +21,8 @@ const columns: Column<TopicGroup>[] = [
 export function TopicGroups({ topic }: { topic: TopicSummary }): JSX.Element {
   const page = usePage<TopicGroup>(`${topicPath(topic.name)}/groups`);
   const empty = (
-    <Empty title="No group reads this topic">
-      <p>A group appears within 15 seconds of committing an offset for it.</p>
+    <Empty title="No committed offsets seen for this topic">
+      <p>A group appears within 15 seconds of its first commit. The Groups page also has those that have none.</p>
     </Empty>
   );
   return (

@@ -136,6 +136,8 @@ export interface QuotaChange {
   readonly entity: QuotaEntity;
   /** Null removes a quota. */
   readonly values: Readonly<Record<string, number | null>>;
+  /** What the caller takes these limits to be now; null for one that is not set. */
+  readonly expected?: Readonly<Record<string, number | null>>;
 }
 
 /** The open connections that have the same client id, principal, host, software and listener. */
@@ -296,5 +298,8 @@ export interface AdminRoutes {
   };
   "GET /api/v1/acls/check": { query: AccessQuestion; response: Access };
   "GET /api/v1/topics/:topic/access": { response: TopicAccess };
-  "POST /api/v1/acls/preset": { body: PresetGrant; response: { readonly acls: readonly Acl[] } };
+  "POST /api/v1/acls/preset": {
+    body: PresetGrant;
+    response: { readonly acls: readonly Acl[]; readonly isChanged: boolean };
+  };
 }

@@ -424,6 +424,8 @@ export interface OffsetReset {
   readonly offsets: readonly (TopicPartition & {
     readonly previous: number | null;
     readonly offset: number;
+    /** Of the log. `previous` may be before it, or beyond its end. */
+    readonly startOffset: number;
     /** The lag after the reset. */
     readonly lag: number;
   })[];

@@ -77,6 +77,10 @@ test("topics have a size, rates and groups, are sorted by them, and show a user 
     return (await items("GET /topics/sorted-c/groups")).length === 2;
   });
   expect(await names("sort=groups&order=desc")).toBe("cab");
+  // As after a restart.
+  for (const { monitor } of cluster.nodes) Object.assign(monitor, { hasProgress: false, progress: new Map() });
+  expect((await other("GET /topics/sorted-c")).body.groups).toBeOneOf([null, 2]);
+  for (const { monitor } of cluster.nodes) await monitor.sampleLag(Date.now());
   for (const each of [acl("TOPIC", "sorted-c"), acl("GROUP", "seen")]) await change("POST /acls", each);
   expect(await items("GET /topics", alice)).toMatchObject([
     { groups: 1, records: 10, sizeBytes: null, bytesInPerSecond: null },
@@ -176,7 +180,12 @@ test("a SCRAM user can log in from its creation to its deletion", async () => {
 test("quotas are set, listed and removed", async () => {
   const entity = { user: "bob", clientId: null };
   await change("PATCH /quotas", { entity, values: { producer_byte_rate: 1000, request_percentage: 2.5 } });
-  await change("PATCH /quotas", { entity, values: { producer_byte_rate: null } });
+  const values = { producer_byte_rate: null };
+  expect(await call("PATCH /quotas", { entity, values, expected: values })).toMatchObject({
+    status: 409,
+    body: { message: expect.stringContaining("producer_byte_rate is 1000 now") },
+  });
+  await change("PATCH /quotas", { entity, values, expected: { producer_byte_rate: 1000 } });
   expect(await items("GET /quotas", other)).toEqual([{ entity, values: { request_percentage: 2.5 } }]);
   for (const values of [{ speed: 1 }, { producer_byte_rate: -1 }, {}])
     expect((await call("PATCH /quotas", { entity, values })).status).toBe(400);

@@ -95,6 +95,8 @@ test("a preset over HTTP creates plain ACLs", async () => {
   expect([status, body.acls.length]).toEqual([201, 9]);
   const listed = await cluster.http[0]("GET /acls?search=Group:readers", undefined, admin);
   expect(listed.body.items).toEqual(expect.arrayContaining(body.acls));
+  const again = await cluster.http[0]("POST /acls/preset", grant, admin);
+  expect([body.isChanged, again.body.isChanged]).toEqual([true, false]);
 });
 
 test("a DENY for a group and a broker that would ignore it exclude each other", async () => {

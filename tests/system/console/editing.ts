@@ -161,6 +161,7 @@ export function editingFlows(site, worker) {
       await button(page, "Edit retention.ms").click();
       await field(page, "Value").fill("2d");
       await submit(page, "Save");
+      await rows(page, /^retention\.ms172800000 /).waitFor();
       await button(page, "Edit retention.ms").click();
       await field(page, "Value").fill("7");
       await page.keyboard.press("Enter");
@@ -170,6 +171,18 @@ export function editingFlows(site, worker) {
       await field(page, "Type its name to confirm").fill("retention.ms");
       await submit(page, "Save and delete records");
       await rows(page, /^retention\.ms7 /).waitFor();
+    });
+  });
+
+  test("a setting that was changed elsewhere meanwhile is not overwritten", async () => {
+    await site().createTopic("contested", 1);
+    await withPage(`${site().url}/topics/contested?tab=settings`, async (page) => {
+      await button(page, "Edit segment.ms").click();
+      const configEntries = [{ name: "segment.ms", value: "7200000" }];
+      await site().admin.alterConfigs({ resources: [{ type: 2, name: "contested", configEntries }] });
+      await field(page, "Value").fill("1h");
+      await button(dialog(page), "Save").click();
+      await sees(dialog(page), "segment.ms is 7200000 now");
     });
   });
 

@@ -37,7 +37,7 @@ export interface Activity {
   readonly errorCode: number;
   /** Arrays, because there can be tens of thousands. */
   readonly topics?: readonly (readonly [name: string, ...TopicFigures])[];
-  /** Beside the topics. */
+  /** Beside the topics. Missing until this node has measured its groups. */
   readonly readers?: readonly (readonly [groupId: string, ...topics: string[]])[];
   readonly groups?: readonly GroupReport[];
   readonly clients?: readonly ConnectedClient[];
@@ -81,6 +81,7 @@ function* topicsOf({ replicas, image }: Services, monitor: Monitor, [only]: read
     topics.push([name, led, records, sizeBytes, rounded(recordsIn), rounded(bytesIn), rounded(bytesOut)]);
     yield;
   }
+  if (!monitor.hasProgress) return { topics };
   const readers: [string, ...string[]][] = [];
   yield* eachStep(monitor.progress, ([id, progress]) => {
     const read = topicsIn(progress).filter((name) => only === undefined || name === only);

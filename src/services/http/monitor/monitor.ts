@@ -34,6 +34,8 @@ export class Monitor {
   lagHistories: ReadonlyMap<string, LagHistory> = new Map();
   /** Of every group that this node coordinates. */
   progress: ReadonlyMap<string, Progress> = new Map();
+  /** False before the first measurement, and while the coordinator is loading. */
+  hasProgress = false;
   readonly topicRates = new RateMeter<Traffic>((each) => [each.messagesIn, each.bytesIn, each.bytesOut]);
   readonly connectionRates = new RateMeter<ClientConnection>((each) => [
     each.requestCount,
@@ -91,6 +93,7 @@ export class Monitor {
     if (groups === null) {
       this.#lags = new Map();
       this.progress = new Map();
+      this.hasProgress = false;
       return;
     }
     this.#lags = new Map(groups.map(({ id, partitions }) => [id, partitions]));
@@ -99,6 +102,7 @@ export class Monitor {
       advance(this.progress.get(id), timeMs, partitions, isStopped, isEmpty),
     ]);
     this.progress = new Map(await inSlices(node.services.clock, "lag history", progress));
+    this.hasProgress = true;
     const histories = mapSteps(groups.slice(0, GROUPS_MAX), ({ id, partitions, total }): [string, LagHistory] => {
       const before = this.lagHistories.get(id);
       const topics = [...new Set([...(before?.topics ?? []), ...partitions.map(({ topic }) => topic)])];

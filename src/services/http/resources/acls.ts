@@ -35,13 +35,16 @@ const everything = {
   permissionType: ANY,
 };
 
+/** Null asks for those of all principals. */
+async function aclsOf(session: Session, principalFilter: string | null): Promise<Acl[]> {
+  const { resources } = checked(await session.call(describeAcls, { ...everything, principalFilter }));
+  return resources.flatMap((resource) => resource.acls.map((entry) => decodedAcl({ ...resource, ...entry })));
+}
+
 export const acls: Resource = async (app) => {
-  route(app, "GET /api/v1/acls", { summary: "List ACLs", query: searchQuery }, async ({ session, query }) => {
-    const all = checked(await session.call(describeAcls, everything)).resources.flatMap((resource) =>
-      resource.acls.map((entry) => decodedAcl({ ...resource, ...entry })),
-    );
-    return pageOf(all, query, (acl) => Object.values(acl).join(" "));
-  });
+  route(app, "GET /api/v1/acls", { summary: "List ACLs", query: searchQuery }, async ({ session, query }) =>
+    pageOf(await aclsOf(session, null), query, (acl) => Object.values(acl).join(" ")),
+  );
 
   const create = {
     summary: "Create an ACL",
@@ -66,8 +69,10 @@ export const acls: Resource = async (app) => {
     if (body.prefix && body.prefix.trim() === "") throw badRequest("The prefix is only whitespace.");
     const prefix = matchableResource("TOPIC", body.prefix ?? "", true);
     const acls = grantsOf(body.preset, prefix).map((each) => ({ ...each, ...entry }));
+    const before = session.may("DESCRIBE", "CLUSTER") ? await aclsOf(session, entry.principal) : [];
     (await session.call(createAcls, { creations: acls.map(encoded) })).results.forEach(checked);
-    return { acls };
+    const existing = new Set(before.map((acl) => JSON.stringify(encoded(acl))));
+    return { acls, isChanged: acls.some((acl) => !existing.has(JSON.stringify(encoded(acl)))) };
   });
 
   const remove = { summary: "Delete one ACL", query: fields, requiredQuery: required, status: 204 } as const;

@@ -174,5 +174,5 @@ export const adminResponses: {
     acls: nullable(list(acl)),
     maskingRules: nullable(list(maskingRule)),
   }),
-  "POST /api/v1/acls/preset": object({ acls: list(acl) }),
+  "POST /api/v1/acls/preset": object({ acls: list(acl), isChanged: flag }),
 };

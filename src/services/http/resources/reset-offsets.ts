@@ -61,8 +61,8 @@ export async function resetOffsets(session: Session, groupId: string, reset: Res
         : await planReset(session.client, partitions, previous, targetOf(to, value));
   const offsets = planned.map((each) => {
     if (to === "shift" && each.previous === null) throw badRequest(`${partitionName(each)} has no offset to shift.`);
-    const { partition, offset, endOffset } = each;
-    return { topic: each.topic, partition, previous: each.previous, offset, lag: endOffset - offset };
+    const { partition, offset, startOffset, endOffset } = each;
+    return { topic: each.topic, partition, previous: each.previous, offset, startOffset, lag: endOffset - offset };
   });
   if (!dryRun) await apply(session, group, offsets);
   return { applied: !dryRun, offsets };

@@ -328,7 +328,9 @@ export const responses: { readonly [Key in keyof Api.Routes]: SchemaOf<Api.Route
   }),
   "POST /api/v1/groups/:group/reset-offsets": object({
     applied: flag,
-    offsets: list(object({ ...topicPartition, previous: knownInteger, offset: integer, lag: integer })),
+    offsets: list(
+      object({ ...topicPartition, previous: knownInteger, offset: integer, startOffset: integer, lag: integer }),
+    ),
   }),
   "GET /api/v1/acls": page(acl),
   "POST /api/v1/acls": acl,

@@ -51,7 +51,8 @@ export async function topicActivity(
   }
   await inSlices(session.services.clock, WORK, addUp());
   const maySeeFigures = session.may("DESCRIBE", "CLUSTER");
-  const hasAllGroups = missingCoordinators(session, missingBrokers).length === 0;
+  const unmeasured = [...reports].flatMap(([id, { readers }]) => (readers === undefined ? [id] : []));
+  const hasAllGroups = missingCoordinators(session, [...missingBrokers, ...unmeasured]).length === 0;
   return ({ name, partitions }) => {
     const groups = hasAllGroups ? (groupCounts.get(name) ?? 0) : null;
     const own = figures.get(name);
