@@ -155,7 +155,7 @@ async function unlessItDeletes(
   if (loss === null) return save();
   openDialog(
     <Confirm action={`${verb} and delete records`} name={name} submit={save}>
-      {loss} Changing <code>{name}</code> back does not restore them.
+      {loss} Changing it back does not restore them. The setting is <code>{name}</code>.
     </Confirm>,
   );
   return null;

@@ -44,6 +44,13 @@ test("a page, a tail and a search say how many records were deleted after their 
   expect(await search.text()).toContain('"deletedRecords":5');
 });
 
+test("a group whose unread records were all deleted is behind by an unknown time", async () => {
+  const own = await topicWith("emptied", 10);
+  await own("POST /offsets", { offsets: [{ topic: "emptied", partition: 0, offset: 1 }] });
+  await call("POST /topics/emptied/purge", { partition: 0, beforeOffset: 10 });
+  expect((await call("GET /groups/emptied")).body).toMatchObject({ lag: 8, lagSeconds: null });
+});
+
 async function readAndReset(own) {
   const connection = rawConnection(cluster.nodes[0]);
   await connection.send(`GET ${own.path}/records?timeout=5000 HTTP/1.1\r\nHost: localhost\r\n\r\n`);
