@@ -81,6 +81,9 @@ const long = [
   ...filesIn("tests/system/ldap/", "clients", "console", "directories"),
   ...filesIn("tests/docs/", "iceberg-tutorial", "other-languages", "procedures", "site/site"),
   ...filesIn("tests/system/", "mirror/exactly-once", "test-kit/options", "transactions/kills"),
+  // Real processes under faults that CI has in the simulator, or in a model of the same part.
+  ...filesIn("tests/system/cluster/", "blackouts", "machines", "ranges"),
+  ...filesIn("tests/system/", "backup/librdkafka", "iceberg/kills", "share/jobs", "streams/kills"),
 ];
 
 export const PATHS_BY_TIER: Readonly<Record<Tier, readonly string[]>> = { quick, ci, long };
