@@ -57,7 +57,7 @@ function effectText(preview: RetentionPreview | null): string {
     .map(({ id, records }) => `Group ${id} would lose up to ${plural(records, "unread record")}.`);
   if (groups.length > losses.length) losses.push(`So would ${plural(groups.length - losses.length, "more group")}.`);
   if (!hasAllGroups) losses.push("Not all groups could be checked.");
-  return `As of now, it frees about ${bytes(preview.bytes)} on the brokers' disks. ${losses.join(" ") || "No group would lose unread records."}`;
+  return losses.join(" ") || "No group would lose unread records.";
 }
 
 async function topicLoss(path: string, { cause, beyond }: Threat, retentionMs: number | null): Promise<string | null> {

@@ -199,7 +199,10 @@ function Edit(props: SettingProps): JSX.Element {
       {documentation && <p class="muted">{documentation}</p>}
       <ValueField setting={setting} problem={isBlank && "Enter a value. To remove one that is set, use Reset."} />
       <Preview setting={setting} text={typed.value ?? ""} />
-      {isClusterWide && (
+      {isClusterWide && source === "broker" && (
+        <p class="muted">This broker's own value hides the cluster default. To edit that one, first use Reset.</p>
+      )}
+      {isClusterWide && source !== "broker" && (
         <Select
           label="Applies to"
           name="scope"

@@ -83,6 +83,9 @@ export function Reset({ group }: { group: Group }): JSX.Element {
           />
         </Card>
       )}
+      {plan !== null && (
+        <p class="muted">The counts include transaction markers and records that compaction has removed.</p>
+      )}
     </FormDialog>
   );
 }

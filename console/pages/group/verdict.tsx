@@ -71,7 +71,7 @@ export function VerdictNotice({ group }: { group: Group }): JSX.Element | null {
 /** A verdict holds until the next commit, or for 90 seconds. */
 function nearness({ lag, lagSeconds, offsets }: Group): string {
   if (lag === 0 && offsets.some(({ offset }) => offset === null)) return "It has no lag where it has an offset.";
-  if (lag === 0) return "It has read every record.";
+  if (lag === 0) return "Its offsets are at the end of the log.";
   if ((lagSeconds ?? 0) < KEEPING_UP_SECONDS) return "It is within seconds of the newest records.";
   return "At its last commit it was within seconds of the end.";
 }

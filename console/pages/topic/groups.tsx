@@ -22,7 +22,9 @@ export function TopicGroups({ topic }: { topic: TopicSummary }): JSX.Element {
   const page = usePage<TopicGroup>(`${topicPath(topic.name)}/groups`);
   const empty = (
     <Empty title="No committed offsets seen for this topic">
-      <p>A group appears within 15 seconds of its first commit. The Groups page also has those that have none.</p>
+      <p>
+        A group appears within 15 seconds of its first commit, or of a broker's start. The Groups page has all groups.
+      </p>
     </Empty>
   );
   return (

@@ -9,9 +9,10 @@ export interface GroupPosition {
   readonly lag?: number | null;
 }
 
-/** Null while the partition's end is unknown. */
+/** Null while the partition's end is unknown, and for an offset beyond it, as after a truncation. */
 export function lagAt({ offset, lag }: GroupPosition, endOffset: number | null): number | null {
-  return endOffset === null ? null : (lag ?? Math.max(0, endOffset - offset));
+  if (endOffset === null) return null;
+  return lag ?? (offset > endOffset ? null : endOffset - offset);
 }
 
 /** Of the partitions that have an offset. Null if there is none, or if the lag of one is unknown. */

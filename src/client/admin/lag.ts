@@ -23,7 +23,7 @@ export interface PartitionLag extends TopicPartition {
   readonly offset: number | null;
   /** Null while the partition is offline. */
   readonly endOffset: number | null;
-  /** Null without one of those two. */
+  /** Null without one of those two, or if the offset is beyond the end. */
   readonly lag: number | null;
 }
 
@@ -31,7 +31,7 @@ export interface GroupLag {
   readonly group: string;
   readonly type: string;
   readonly state: string;
-  /** Of the partitions with an offset. Null if there is none, or if `problem` says why a part of it is unknown. */
+  /** Of the partitions with an offset. Null if there is none, or if a part of it is unknown. */
   readonly lag: number | null;
   readonly problem: string | null;
   /** All partitions of the topics that it reads. */
@@ -74,7 +74,7 @@ export async function groupLags(client: Client, listed: readonly ListedGroup[]):
       return { topic, partition, offset, endOffset, lag: offset === null ? null : lagAt({ offset, lag }, endOffset) };
     });
     const counted = partitions.filter(({ offset }) => offset !== null);
-    const offline = counted.find(({ lag }) => lag === null);
+    const offline = counted.find(({ endOffset }) => endOffset === null);
     return {
       ...named,
       lag: lagSum(counted),

@@ -78,6 +78,9 @@ test("topics have a size, rates and groups, are sorted by them, and show a user 
   });
   expect(await names("sort=groups&order=desc")).toBe("cab");
   // As after a restart.
+  Object.defineProperty(cluster.nodes[0].monitor, "hasRates", { get: () => false, set: () => {} });
+  expect((await other("GET /topics/sorted-b")).body).toMatchObject({ recordsInPerSecond: null, records: 100 });
+  Object.defineProperty(cluster.nodes[0].monitor, "hasRates", { value: true, writable: true });
   for (const { monitor } of cluster.nodes) Object.assign(monitor, { hasProgress: false, progress: new Map() });
   expect((await other("GET /topics/sorted-c")).body.groups).toBeOneOf([null, 2]);
   for (const { monitor } of cluster.nodes) await monitor.sampleLag(Date.now());

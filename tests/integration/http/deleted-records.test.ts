@@ -44,11 +44,14 @@ test("a page, a tail and a search say how many records were deleted after their 
   expect(await search.text()).toContain('"deletedRecords":5');
 });
 
-test("a group whose unread records were all deleted is behind by an unknown time", async () => {
+test("a group whose offset is outside the log is behind by an unknown time", async () => {
   const own = await topicWith("emptied", 10);
-  await own("POST /offsets", { offsets: [{ topic: "emptied", partition: 0, offset: 1 }] });
+  await own("POST /offsets", { offsets: [{ topic: "emptied", partition: 0, offset: 7 }] });
   await call("POST /topics/emptied/purge", { partition: 0, beforeOffset: 10 });
-  expect((await call("GET /groups/emptied")).body).toMatchObject({ lag: 8, lagSeconds: null });
+  expect((await call("GET /groups/emptied")).body).toMatchObject({ lag: 2, lagSeconds: null });
+  await own("POST /offsets", { offsets: [{ topic: "emptied", partition: 0, offset: 999 }] });
+  const unknown = { lag: null, lagSeconds: null, verdict: { state: "unknown" } };
+  expect((await call("GET /groups/emptied")).body).toMatchObject(unknown);
 });
 
 async function readAndReset(own) {

@@ -64,6 +64,17 @@ export function dailyFlows(siteOf, options) {
       await button(page, "Reset log.roll.ms").click();
       await submit(page, "Reset setting");
       await counts(rows(page, "cluster default"), 0);
+
+      await button(page, "Edit log.roll.ms").click();
+      await field(page, "Value").fill("48h");
+      await submit(page, "Save");
+      await rows(page, "172800000 (2 d)broker").waitFor();
+      await button(page, "Edit log.roll.ms").click();
+      await sees(dialog(page), "hides the cluster default");
+      await counts(field(page, "Applies to"), 0);
+      await page.keyboard.press("Escape");
+      await button(page, "Reset log.roll.ms").click();
+      await submit(page, "Reset setting");
     }));
 
   test("a user gets a password, a quota and an answer about its access, and its name stays text", () =>

@@ -76,7 +76,7 @@ export async function measureLag(
     }
     if (timestamp === null || timestamp < 0) continue;
     // All that it has not read was deleted, which is no age of 0.
-    if (timestamp === Infinity && offset - each.offset > CONTROL_BATCHES_MAX) continue;
+    if (timestamp === Infinity && offset > each.offset) continue;
     each.lagSeconds = Math.max(0, Math.round((session.services.clusterClock.nowMs() - timestamp) / 100) / 10);
   }
   return measured;

@@ -37,6 +37,8 @@ export interface Activity {
   readonly errorCode: number;
   /** Arrays, because there can be tens of thousands. */
   readonly topics?: readonly (readonly [name: string, ...TopicFigures])[];
+  /** The node has just started, so the rates of its topics are unknown. */
+  readonly lacksRates?: boolean;
   /** Beside the topics. Missing until this node has measured its groups. */
   readonly readers?: readonly (readonly [groupId: string, ...topics: string[]])[];
   readonly groups?: readonly GroupReport[];
@@ -81,13 +83,14 @@ function* topicsOf({ replicas, image }: Services, monitor: Monitor, [only]: read
     topics.push([name, led, records, sizeBytes, rounded(recordsIn), rounded(bytesIn), rounded(bytesOut)]);
     yield;
   }
-  if (!monitor.hasProgress) return { topics };
+  const lacksRates = !monitor.hasRates;
+  if (!monitor.hasProgress) return { topics, lacksRates };
   const readers: [string, ...string[]][] = [];
   yield* eachStep(monitor.progress, ([id, progress]) => {
     const read = topicsIn(progress).filter((name) => only === undefined || name === only);
     if (read.length > 0) readers.push([id, ...read]);
   });
-  return { topics, readers };
+  return { topics, lacksRates, readers };
 }
 
 function* readersOf(_: Services, monitor: Monitor, [topic]: readonly string[]): Report {

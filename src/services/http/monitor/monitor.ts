@@ -36,6 +36,8 @@ export class Monitor {
   progress: ReadonlyMap<string, Progress> = new Map();
   /** False before the first measurement, and while the coordinator is loading. */
   hasProgress = false;
+  /** False before the first sample. */
+  hasRates = false;
   readonly topicRates = new RateMeter<Traffic>((each) => [each.messagesIn, each.bytesIn, each.bytesOut]);
   readonly connectionRates = new RateMeter<ClientConnection>((each) => [
     each.requestCount,
@@ -83,6 +85,7 @@ export class Monitor {
       yield* eachStep(connections, (each) => connectionRates.sample(each, clock.ticksMs(), previousMs));
     }
     await inSlices(clock, "rate sampling", steps());
+    this.hasRates = true;
   }
 
   async sampleLag(timeMs: number): Promise<void> {

@@ -92,9 +92,3 @@ test("a reset of the offsets, or a partition without a leader, gives no verdict"
     ),
   ).toEqual(["unknown"]);
 });
-
-test("an offset beyond the end of its log gives no verdict", () => {
-  const beyond = [{ topic: "t", partition: 0, offset: 999, endOffset: 5, lag: 0, lagSeconds: 0 }];
-  const { verdict } = advance(undefined, 0, beyond);
-  expect(statesOf([verdict, currentVerdict({ state: "keeping-up", stall: null }, beyond)])).toEqual(["unknown"]);
-});

@@ -44,9 +44,6 @@ const unread = ({ lag, lagSeconds }: PartitionLag): number =>
 const allUnread = (partitions: readonly PartitionLag[]): number =>
   partitions.reduce((sum, each) => sum + unread(each), 0);
 
-/** As after a restore or a truncation. Its consumer will start where `auto.offset.reset` says. */
-const isBeyondEnd = ({ offset, endOffset }: PartitionLag): boolean => endOffset !== null && offset > endOffset;
-
 /** Every partition is read to its end, or nearly: its oldest unread record is recent. */
 const isCurrent = (partitions: readonly PartitionLag[]): boolean =>
   partitions.every(
@@ -73,7 +70,7 @@ export function advance(
   const isComparable =
     before?.partitions.length === partitions.length &&
     partitions.every((each) => each.offset >= (offsets.get(keyOf(each)) ?? Infinity));
-  const isKnown = partitions.length > 0 && partitions.every((each) => each.lag !== null && !isBeyondEnd(each));
+  const isKnown = partitions.length > 0 && partitions.every(({ lag }) => lag !== null);
   const sample = {
     timeMs,
     lag: allUnread(partitions),
@@ -114,7 +111,7 @@ function trendOf(samples: readonly Sample[]): Verdict {
 /** A verdict is up to half a minute old, and `lags` are fresh. */
 export function currentVerdict(measured: Verdict, lags: readonly PartitionLag[]): Verdict {
   const { stall } = measured;
-  if (lags.length === 0 || lags.some(isBeyondEnd)) return plainVerdict("unknown");
+  if (lags.length === 0) return plainVerdict("unknown");
   const isStill = lags.some(
     ({ topic, partition, offset }) =>
       topic === stall?.topic && partition === stall.partition && offset === stall.offset,

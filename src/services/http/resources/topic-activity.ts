@@ -51,6 +51,7 @@ export async function topicActivity(
   }
   await inSlices(session.services.clock, WORK, addUp());
   const maySeeFigures = session.may("DESCRIBE", "CLUSTER");
+  const hasAllRates = reports.values().every(({ lacksRates }) => !lacksRates);
   const unmeasured = [...reports].flatMap(([id, { readers }]) => (readers === undefined ? [id] : []));
   const hasAllGroups = missingCoordinators(session, [...missingBrokers, ...unmeasured]).length === 0;
   return ({ name, partitions }) => {
@@ -59,6 +60,7 @@ export async function topicActivity(
     if (own === undefined || own[0] !== partitions.size) return { ...noActivity, groups, records: null };
     const [, records, sizeBytes, recordsIn, bytesIn, bytesOut] = own;
     if (!maySeeFigures) return { ...noActivity, groups, records };
+    if (!hasAllRates) return { ...noActivity, groups, records, sizeBytes };
     return {
       groups,
       records,
