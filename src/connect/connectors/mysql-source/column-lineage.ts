@@ -54,12 +54,12 @@ export async function seeCatalog(
   }
 }
 
-/** The new tables that a table which is gone may be: those that have got its rules, or else any that could hold it. */
+/** The new tables that a table which is gone may be: those that have got its rules, and any that could hold it. */
 function possibleSuccessors<T extends MatchedTable>(hidden: HiddenColumns, gone: MatchedTable, added: T[]): T[] {
   const related = added.filter(({ columns }) => columns.some((column) => gone.columns.includes(column)));
-  const alike = related.filter((table) => hidden.hasRulesOf(table, gone));
-  if (alike.length > 0) return alike;
-  return related.filter(({ schema, columns }) => schema === gone.schema && columns.length >= gone.columns.length);
+  const couldHold = ({ schema, columns }: T): boolean =>
+    schema === gone.schema && columns.length >= gone.columns.length;
+  return related.filter((table) => hidden.hasRulesOf(table, gone) || couldHold(table));
 }
 
 /** If `former` is gone or has moved: the columns that stand where it stood among the others. */
