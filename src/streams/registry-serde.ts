@@ -179,7 +179,8 @@ export class RegistrySerde<T> implements Serde<T> {
       if (written.schema.schemaType !== "PROTOBUF" && resolve !== null) return value as T;
       if (part === "key" && written.schema.schemaType === "PROTOBUF") this.#keyMessages.add(written.name as string);
       const known = part === "stored key" ? this.#origins.stored : this.#origins.other;
-      const origin = known.get(written) ?? known.getOrInsert(written, this.#originOf(written, part === "stored key"));
+      const origin =
+        known.get(written) ?? known.getOrInsert(written, this.#originOf(written, version, part === "stored key"));
       return withOrigin(value, origin) as T;
     } catch (cause) {
       throw new TypeError(
@@ -189,9 +190,10 @@ export class RegistrySerde<T> implements Serde<T> {
     }
   }
 
-  #originOf(version: SchemaVersion, isStoredKey: boolean): Origin {
+  /** `byDefault` is the same schema, for the message that this serde writes. */
+  #originOf(version: SchemaVersion, byDefault: SchemaVersion, isStoredKey: boolean): Origin {
     const { url, message } = this.#options;
-    const usual = this.#reader?.name ?? this.#subjects.schemas.get(version.id)?.name ?? null;
+    const usual = this.#reader?.name ?? this.#subjects.schemas.get(version.id)?.name ?? byDefault.name;
     const isResolved = (this.#reader?.resolverFor(version, "typed") ?? null) !== null;
     const declared = this.#reader === null && message === undefined ? null : usual;
     const isOtherMessage = version.schema.schemaType === "PROTOBUF" && version.name !== usual;

@@ -149,7 +149,8 @@ test.each(FORMATS)("a typed topic reads an older record of %s with the defaults 
     typedTopic("t", {
       value: Serdes.SchemaRegistry({ url: registry.url, ...schemaOf(format, name, ["price"], ["discount"]) }),
     }).decode({ key: null, value });
-  expect([(await read("Order")).value, (await read("Invoice")).value]).toEqual([
+  // The clone lacks the symbol that a value of another Protobuf message has.
+  expect([(await read("Order")).value, structuredClone((await read("Invoice")).value)]).toEqual([
     { price: 7, discount: 0 },
     { price: 7 },
   ]);
