@@ -42,7 +42,8 @@ async function write(database: Database, random: Prng, signal: AbortSignal): Pro
         await disconnect(client);
       }
     } catch (error) {
-      if (!isTransient(error)) throw error;
+      // A server that stops also ends the program of a COPY.
+      if (!isTransient(error) && !error.detail?.includes("terminated by signal")) throw error;
       await Bun.sleep(100);
     }
   }
