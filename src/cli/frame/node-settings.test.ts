@@ -35,8 +35,17 @@ test.each([
   ["num.partitions=3", { isContainer: true }, AS_APACHE],
   ["advertised.listeners=PLAINTEXT://kafka1:9092", {}, AS_APACHE],
   ["zookeeper.connect=zk:2181", {}, AS_APACHE],
-])("a file with only %s, case %#", (text, { files = [], isContainer = false }, expected) => {
-  const host = settingsHost(MemoryDisk.holding([["/shop/server.properties", bytes(text)], ...files]), "/shop", {});
+  [
+    "advertised.listeners=PLAINTEXT://kafka1:9092",
+    { files: dataIn("/shop/data", "localhost") },
+    [":9092", "/shop/data"],
+  ],
+  ["zookeeper.connect=zk:2181", { files: dataIn("/shop/data", "localhost") }, AS_APACHE],
+  ["num.partitions=3", { files: dataIn("/shop/data", "kafka1") }, [":9092", "/shop/data"]],
+  ["num.partitions=3", { from: "/home", files: dataIn("/shop/data", "localhost") }, LOCAL],
+  ["num.partitions=3", { from: "/home" }, ["localhost:9092", "/home/data"]],
+])("a file with only %s, case %#", (text, { files = [], isContainer = false, from = "/shop" }, expected) => {
+  const host = settingsHost(MemoryDisk.holding([["/shop/server.properties", bytes(text)], ...files]), from, {});
   const config = loadSettings({ file: readConfigFile("/shop/server.properties", host), isContainer }, host);
   const [listener] = config.brokerListeners;
   expect([`${listener.host}:${listener.port}`, ...config.logDirs]).toEqual(expected);

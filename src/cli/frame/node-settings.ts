@@ -99,8 +99,12 @@ export function loadSettings(source: SettingsSource, host: SettingsHost): Static
         quorum: source.quorum,
       });
     const asApache = parse([]);
-    const isPlainFile = file !== null && source.isContainer !== true;
-    const defaults = isPlainFile ? localDefaults(disk, new Map([...file.settings, ...overrides]), asApache) : [];
+    const plainFile = file && {
+      path: file.path,
+      settings: new Map([...file.settings, ...overrides]),
+      workingDirectory,
+    };
+    const defaults = plainFile && source.isContainer !== true ? localDefaults(disk, plainFile, asApache) : [];
     const config = defaults.length === 0 ? asApache : parse(defaults);
     checkDirectoryNames(disk, config, workingDirectory);
     const previous = { file: file?.previous ?? null, overrides: previousOverrides };
