@@ -21,6 +21,8 @@ export interface Clock {
   heldJumpMs?(): number;
   /** Monotonic ms, with fractions: for every timeout. */
   ticksMs(): number;
+  /** @internal Grows by the time for which the machine is suspended, which `ticksMs` leaves out. Exact to a second. */
+  sleptMs?(): number;
   /** Fires once, no earlier than delayMs; returns its cancel. */
   after(delayMs: number, fire: () => void): Cancel;
   /** Runs after the input of this turn has been handled, before the loop sleeps; callbacks run in the order given. */

@@ -1,4 +1,5 @@
 /** The machine's clocks and Bun's event loop. */
+import { uptime } from "node:os";
 import type { EventLoopWatch } from "../../../base/event-loop.ts";
 import type { Cancel, Clock } from "../../../base/ports.ts";
 import { clearTimeout, performance, setImmediate, setTimeout } from "./real-timers.ts";
@@ -16,6 +17,10 @@ export class BunClock implements Clock {
 
   ticksMs(): number {
     return performance.now();
+  }
+
+  sleptMs(): number {
+    return uptime() * 1_000 - performance.now();
   }
 
   after(delayMs: number, fire: () => void): Cancel {
