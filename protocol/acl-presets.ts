@@ -154,7 +154,8 @@ const DEAD_LETTERS = "dlq.";
 /**
  * An application may also read its topics' settings, and use the subjects that its schemas refer to: for the prefix
  * `shop.`, names such as `shop.Money` and Protobuf files such as `shop/money.proto`. A queue's worker reads its group's
- * settings to learn of a dead-letter topic, such as `dlq.shop.jobs`, and may read that topic.
+ * settings to learn of a dead-letter topic, such as `dlq.shop.jobs`, and that topic's settings. It may not read the
+ * dead letters, which can be copies of records that a deny ACL or a mask hides from it.
  */
 function supportingGrants(preset: Preset, prefix: string): Grant[] {
   if (!APPLICATIONS.includes(preset)) return [];
@@ -170,7 +171,7 @@ function supportingGrants(preset: Preset, prefix: string): Grant[] {
     ...grantsOn("TOPIC", "PREFIXED", [prefix], ["DESCRIBE_CONFIGS"]),
     ...grantsOn("TOPIC", "PREFIXED", subjects, [preset === "consumer" ? "DESCRIBE" : "WRITE"]),
     ...grantsOn("GROUP", "PREFIXED", hasQueues ? [prefix] : [], ["DESCRIBE_CONFIGS"]),
-    ...grantsOn("TOPIC", "PREFIXED", hasQueues ? [DEAD_LETTERS + prefix] : [], ["READ", "DESCRIBE_CONFIGS"]),
+    ...grantsOn("TOPIC", "PREFIXED", hasQueues ? [DEAD_LETTERS + prefix] : [], ["DESCRIBE_CONFIGS"]),
   ];
 }
 

@@ -92,7 +92,7 @@ test.each([
 test("a preset over HTTP creates plain ACLs", async () => {
   const grant = { principal: "Group:readers", preset: "consumer", prefix: "team." };
   const { status, body } = await cluster.http[0]("POST /acls/preset", grant, admin);
-  expect([status, body.acls.length]).toEqual([201, 9]);
+  expect([status, body.acls.length]).toEqual([201, 8]);
   const listed = await cluster.http[0]("GET /acls?search=Group:readers", undefined, admin);
   expect(listed.body.items).toEqual(expect.arrayContaining(body.acls));
   const again = await cluster.http[0]("POST /acls/preset", grant, admin);

@@ -19,6 +19,12 @@ test("beyond its prefix, a preset reaches only that prefix's subjects, dead lett
   ]);
 });
 
+// Dead letters can be copies of a topic that a deny ACL or a mask hides from the user.
+test.each(["consumer", "streams"])("%s reads no records outside its prefix", (preset) => {
+  const read = grantsOf(preset, "shop.").filter(({ operation }) => operation === "READ");
+  expect(new Set(read.map(({ resourceName }) => resourceName))).toEqual(new Set(["shop."]));
+});
+
 test("a user's ACLs are shown as the largest presets that they amount to", () => {
   const grants = [...grantsOf("streams", "a."), ...definingGrants("consumer", "b."), grantsOf("producer", "c.")[0]];
   expect(rightsIn(aclsOf("u", grants))).toEqual({
@@ -27,7 +33,7 @@ test("a user's ACLs are shown as the largest presets that they amount to", () =>
       {
         preset: "consumer",
         prefix: "b.",
-        missingAcls: expect.arrayContaining(["ACL ALLOW READ on TOPIC:PREFIXED:dlq.b."]),
+        missingAcls: expect.arrayContaining(["ACL ALLOW DESCRIBE_CONFIGS on TOPIC:PREFIXED:dlq.b."]),
       },
     ],
     otherAcls: ["ACL ALLOW WRITE on TOPIC:PREFIXED:c."],
