@@ -21,7 +21,7 @@ const DATA_SETTINGS: readonly RegExp[] = [
   /^(name|tasks\.max|pk\.fields|(key|value)\.converter\.schemas\.enable)$/,
   /^(topics?|transforms|predicates|errors|fields)($|\.)/,
   /^(table|column|schema)\.(name|include|exclude)/,
-  /^(column\.(mask|truncate)\.|message\.key\.columns$)/,
+  /^(column\.(mask|truncate)\.|message\.key\.columns$|odradek\.checked\.tables$)/,
   /^(consumer|producer)\.override\.(max|fetch|auto|batch|linger|compression|buffer)\./,
 ];
 const CONNECTION_WORD =

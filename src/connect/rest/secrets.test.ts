@@ -120,6 +120,7 @@ test.each([
 test("a change of a column rule or of the key's columns keeps the secrets", async () => {
   const rules = {
     "column.mask.with.4.chars": "s.t.a",
+    "odradek.checked.tables": "s.t:0a1b2c3d",
     "column.truncate.to.2.chars": "s.t.b",
     "message.key.columns": "s.t:c",
   };

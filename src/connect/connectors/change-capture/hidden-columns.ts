@@ -182,7 +182,7 @@ export class HiddenColumns {
   /** `table` has, or may have, rows of `other`. `columns` are null if they are not known. */
   sharesRows(table: TableName, other: TableName, columns: readonly string[] | null): boolean {
     const [name, otherName] = [keyOf(table), qualifiedName(other)];
-    if (!this.hasRules || this.hasRulesOf(table, other)) return false;
+    if (!this.hasRules || this.#tableNames(table).includes(otherName)) return false;
     const gains = (column: string): boolean => {
       const setting = this.#hidingSetting(other, column);
       return setting !== undefined && setting !== this.#hidingSetting(table, column);
@@ -191,10 +191,6 @@ export class HiddenColumns {
     this.#formerTables.getOrInsert(name, []).push(otherName);
     this.onChange();
     return true;
-  }
-
-  hasRulesOf(table: TableName, other: TableName): boolean {
-    return this.#tableNames(table).includes(qualifiedName(other));
   }
 
   tableRenamed(former: TableName, table: TableName, columns: readonly string[] | null): void {
@@ -269,7 +265,7 @@ export class HiddenColumns {
    * For a table that may have had migrations that the source cannot read, as after a lost position. A new column in
    * the place of a hidden one may be that one. If the hidden one is gone and others have moved, any new column may be.
    */
-  seeAfterUnknownChanges(table: MatchedTable): void {
+  #seeAfterUnknownChanges(table: MatchedTable): void {
     const before = this.lastSeen(table)?.columns ?? [];
     const added = table.columns.filter((column) => !before.includes(column));
     const isOnlyRenamed =
@@ -282,7 +278,7 @@ export class HiddenColumns {
     this.see(table);
   }
 
-  /** As `seeAfterUnknownChanges`, for all tables. One that is gone may be any new one with nearly the same columns. */
+  /** As `#seeAfterUnknownChanges`, for all tables. One that is gone may be any new one with nearly the same columns. */
   seeAllAfterUnknownChanges(
     tables: readonly MatchedTable[],
     existed: (table: TableName) => boolean = () => false,
@@ -299,7 +295,7 @@ export class HiddenColumns {
       }
       this.forget(gone);
     }
-    for (const table of tables) this.seeAfterUnknownChanges(table);
+    for (const table of tables) this.#seeAfterUnknownChanges(table);
   }
 
   /** The exclude list, or else the mask or truncation, that applies to the column. */

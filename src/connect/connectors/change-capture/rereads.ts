@@ -146,6 +146,11 @@ export class Rereads<P extends Position> {
     };
   }
 
+  /** The stream has passed a statement that changed or replaced the table. Its open chunk is read again. */
+  tableChanged(table: TableName): void {
+    if (this.#chunk?.reading === this.#states.get(table)) this.#chunk = null;
+  }
+
   /** Takes each batch of the stream. Yields it with the state in its offset, and then a chunk if one is due. */
   async *follow(batch: Batch): AsyncGenerator<Batch> {
     if (performance.now() - this.#listsCheckedMs >= LISTS_CHECK_MS) {

@@ -19,7 +19,7 @@ import { Cascades, logsCascades } from "./cascades.ts";
 import { binlogFiles, binlogStatus, capturedTables, LEGACY_POSITIONS } from "./catalog.ts";
 import { ChangeReader } from "./change-reader.ts";
 import { chunkSource, waitingCommits } from "./chunks.ts";
-import { followColumns, seeCatalog, seeDefinitions } from "./column-lineage.ts";
+import { seeCatalog, seeDefinitions } from "./column-lineage.ts";
 import {
   beforeFirstChange,
   EXACT_POSITIONS,
@@ -185,8 +185,8 @@ export class Capture {
     const { hidden } = states;
     const earlierTables = new SchemaHistory(session, null, earlier?.definitions ?? this.#lostDefinitions);
     seeDefinitions(hidden, earlierTables);
-    if (isKept && hidden.hasRules) followColumns(hidden, await history.changesBetween(start, point));
-    await seeCatalog(hidden, session.connection, earlierTables);
+    if (hidden.hasRules && isKept) await seeCatalog(session, history, await history.changesBetween(start, point));
+    else if (hidden.hasRules) await seeCatalog(session, earlierTables, []);
     this.#context.log("info", `Taking a snapshot of ${tables.length} tables at ${point.file}:${point.pos}`);
     const { hasDebeziumTypes } = session;
     const from = { ...start, definitions: history.text, hasDebeziumTypes };

@@ -4,6 +4,7 @@ import { type ChunkSource, chunkColumns } from "../change-capture/incremental-sn
 import type { Row, TableEvents } from "../change-capture/tables.ts";
 import { isLockTimeout, isReadOnly, isTransient, quoteName, quoteTable, quoteText } from "../mysql/connection.ts";
 import { capturedTables } from "./catalog.ts";
+import { isUnknown, refusalOfTable, withColumnNames } from "./column-lineage.ts";
 import { parseOffset } from "./offset.ts";
 import type { SchemaHistory } from "./schema/history.ts";
 import { limitLockWaits, type Session } from "./session.ts";
@@ -53,6 +54,21 @@ function checkedOrder({ columns }: Table, key: readonly Column[], rows: readonly
   return rows;
 }
 
+/**
+ * The catalog is ahead of the stream, which may yet read the migration and then discards the chunk. So the refusal is
+ * thrown only when the chunk's rows are to become records.
+ */
+function refusing(
+  { description, usedColumns }: TableEvents<BinlogPosition>,
+  refusal: Error,
+): TableEvents<BinlogPosition> {
+  const refuse = (): never => {
+    throw refusal;
+  };
+  const methods = { read: refuse, empty: refuse, insert: refuse, update: refuse, delete: refuse, truncate: refuse };
+  return { description, usedColumns, ...methods };
+}
+
 export function chunkSource(session: Session, history: SchemaHistory): ChunkSource<BinlogPosition> {
   const { connection, config, filter } = session;
   const described = new WeakMap<TableEvents<BinlogPosition>, Table>();
@@ -71,7 +87,9 @@ export function chunkSource(session: Session, history: SchemaHistory): ChunkSour
     async describe(name) {
       const table = filter.captures(name) ? await loadTable(session, connection, history, name) : null;
       if (table === null) return null;
-      const events = session.tableEvents(table);
+      const isNew = isUnknown(session.events.hooks.hidden, history, name);
+      const refusal = await refusalOfTable(session, withColumnNames(name, table.columns), isNew);
+      const events = refusal === null ? session.tableEvents(table) : refusing(session.tableEvents(table), refusal);
       described.set(events, table);
       return events;
     },

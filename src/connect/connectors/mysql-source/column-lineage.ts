@@ -1,78 +1,89 @@
-/** Tells `HiddenColumns` which names are those of one column, from the statements of the binlog. */
+/**
+ * Tells `HiddenColumns` which names are those of one column, from the statements of the binlog. It also keeps the columns
+ * of each table with a hidden one as they are at the stream's place, which shows the migrations that the binlog lacks.
+ */
 import type { HiddenColumns, MatchedTable } from "../change-capture/hidden-columns.ts";
 import { idOf, type TableName } from "../change-capture/table-filter.ts";
-import type { MysqlConnection } from "../mysql/connection.ts";
+import { capturedTables } from "./catalog.ts";
+import { alterNames } from "./schema/alter.ts";
 import type { SchemaHistory } from "./schema/history.ts";
+import type { Session } from "./session.ts";
 import type { Clause } from "./sql/clauses.ts";
 import type { SchemaChange } from "./sql/statements.ts";
-import { isSameName } from "./table.ts";
+import { CHECKED_TABLES, refusalOf } from "./unread-migrations.ts";
+
+/** The binlog has the period of MariaDB's system-versioned tables, but the catalog and the statements need not. */
+const PERIOD = ["row_start", "row_end"];
+
+export function withColumnNames({ schema, name }: TableName, columns: readonly { name: string }[]): MatchedTable {
+  return { schema, name, columns: columns.map((each) => each.name).filter((each) => !PERIOD.includes(each)) };
+}
 
 /** Call it once the history has the definitions. An offset of 1.0.0-rc.3 or earlier has only those. */
 export function seeDefinitions(hidden: HiddenColumns, history: SchemaHistory): void {
-  for (const { schema, name } of hidden.hasRules ? history.capturedTables : []) {
-    const columns = history.get({ schema, name })?.columns.map((column) => column.name);
-    if (columns !== undefined && !hidden.lastSeen({ schema, name })) hidden.see({ schema, name, columns });
+  // Without rules no statement is followed, so the stored columns would become outdated.
+  for (const table of hidden.hasRules ? [] : hidden.matched) hidden.forget(table);
+  for (const table of hidden.hasRules ? history.capturedTables : []) {
+    const columns = history.get(table)?.columns;
+    if (columns !== undefined && !hidden.lastSeen(table)) hidden.see(withColumnNames(table, columns));
   }
 }
 
-/** Call it before a snapshot. The binlog may lack statements since the tables were last seen. */
+/**
+ * Call it before a snapshot. `history` has the tables of the stored offset, and `changes` are the statements since then
+ * that the binlog still has. Throws if a table may show hidden values.
+ */
 export async function seeCatalog(
-  hidden: HiddenColumns,
-  connection: MysqlConnection,
-  earlier: SchemaHistory,
+  { connection, config, events, filter }: Session,
+  history: SchemaHistory,
+  changes: readonly SchemaChange[],
 ): Promise<void> {
-  if (!hidden.hasRules) return;
-  const rows = await connection.query<[string, string, string, string]>(
-    `SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME, COLUMN_KEY FROM information_schema.COLUMNS
+  const { hidden } = events.hooks;
+  const rows = await connection.query<[string, string, string]>(
+    `SELECT TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME FROM information_schema.COLUMNS
       WHERE TABLE_SCHEMA NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema') ORDER BY ORDINAL_POSITION`,
   );
-  const tables = Array.from(Map.groupBy(rows, ([schema, name]) => `${schema}\0${name}`).values(), (own) => {
-    const [schema, name] = own[0] as [string, string, string, string];
-    const key = own.filter(([, , , kind]) => String(kind) === "PRI").map(([, , column]) => String(column));
-    return { schema: String(schema), name: String(name), columns: own.map(([, , column]) => String(column)), key };
-  });
-  const existed = (table: TableName): boolean => earlier.get(table) !== undefined;
-  const [stored, byId] = [hidden.matched, new Map(tables.map((table) => [idOf(table), table]))];
-  const added = tables.filter((table) => !hidden.lastSeen(table) && !existed(table));
-  const hiddenColumns = stored.map((table) => table.columns.filter((column) => hidden.hides(table, column)));
-  hidden.seeAllAfterUnknownChanges(
-    tables.map(({ key: _, ...table }) => table),
-    existed,
+  const columnsById = Map.groupBy(
+    rows.map(([schema, name, column]) => ({ id: idOf({ schema, name }), name: String(column) })),
+    ({ id }) => id,
   );
+  const captured = (await capturedTables(connection, filter)).flatMap((table) => {
+    const columns = columnsById.get(idOf(table));
+    return columns === undefined ? [] : withColumnNames(table, columns);
+  });
+  const atOffset = hidden.matched;
+  followColumns(hidden, changes);
+  const named = new Set(changes.flatMap(tablesOf).map((table) => history.idOf(table)));
+  const isNamed = (table: TableName): boolean => named.has(history.idOf(table));
+  const made = new Set(changes.flatMap(tableMadeBy).map((table) => history.idOf(table)));
+  const isNew = (table: TableName): boolean => isUnknown(hidden, history, table) && !made.has(history.idOf(table));
+  const present = captured.map((table) => ({ table, isNew: isNew(table) }));
+  const gone = hidden.matched.filter((table) => !columnsById.has(idOf(table)));
+  const refusal = refusalOf(hidden, present, gone, config[CHECKED_TABLES]);
+  if (refusal !== null) throw refusal;
 
-  // MySQL has no ids of tables and columns, so the columns' order is all that shows a name that was used again.
-  for (const [at, before] of stored.entries()) {
-    const same = byId.get(idOf(before));
-    for (const { key, ...table } of same === undefined ? possibleSuccessors(hidden, before, added) : [same]) {
-      if (same === undefined) hidden.tableRenamed(before, table, before.columns);
-      for (const former of hiddenColumns[at] ?? []) {
-        for (const column of namesInPlaceOf(former, before.columns, table.columns))
-          if (!key.includes(column)) hidden.sameColumn(table, former, column);
-      }
-      hidden.see(table);
-    }
-  }
+  // The stream will read `changes` after the snapshot, so their tables keep the columns from before them.
+  for (const table of [...gone, ...hidden.matched.filter(isNamed)]) hidden.forget(table);
+  for (const table of [...captured.filter((each) => !isNamed(each)), ...atOffset.filter(isNamed)]) hidden.see(table);
 }
 
-/** The new tables that a table which is gone may be: those that have got its rules, and any that could hold it. */
-function possibleSuccessors<T extends MatchedTable>(hidden: HiddenColumns, gone: MatchedTable, added: T[]): T[] {
-  const related = added.filter(({ columns }) => columns.some((column) => gone.columns.includes(column)));
-  const couldHold = ({ schema, columns }: T): boolean =>
-    schema === gone.schema && columns.length >= gone.columns.length;
-  return related.filter((table) => hidden.hasRulesOf(table, gone) || couldHold(table));
-}
+const tablesOf = (change: SchemaChange): TableName[] =>
+  change.kind === "rename" ? [change.table, change.to] : "table" in change ? [change.table] : [];
 
-/** If `former` is gone or has moved: the columns that stand where it stood among the others. */
-function namesInPlaceOf(former: string, before: readonly string[], now: readonly string[]): string[] {
-  const isOnlyRenamed =
-    now.length === before.length && now.every((column, at) => column === before[at] || !before.includes(column));
-  if (isOnlyRenamed) return now.filter((_, at) => before[at] === former);
-  const kept = before.filter((column) => column !== former && now.includes(column));
-  const precedes = (all: readonly string[], one: string, other: string): boolean =>
-    all.indexOf(one) < all.indexOf(other);
-  const isInPlace = (column: string): boolean =>
-    kept.every((other) => other === column || precedes(before, other, former) === precedes(now, other, column));
-  return now.includes(former) && isInPlace(former) ? [] : now.filter(isInPlace);
+const tableMadeBy = (change: SchemaChange): TableName[] =>
+  change.kind === "rename" ? [change.to] : change.kind === "create" ? [change.table] : [];
+
+/** Whether no statement that the source has read has made the table. False if the history lists no tables yet. */
+export const isUnknown = (hidden: HiddenColumns, history: SchemaHistory, table: TableName): boolean =>
+  hidden.hasRules && history.isPrepared && history.get(table) === undefined && hidden.lastSeen(table) === undefined;
+
+/** For a table of the stream or of a chunk. Null if its records may be sent. */
+export async function refusalOfTable(session: Session, table: MatchedTable, isNew: boolean): Promise<Error | null> {
+  const { hidden } = session.events.hooks;
+  if (!hidden.hasRules) return null;
+  const existing = isNew ? new Set((await capturedTables(session.connection, session.filter)).map(idOf)) : null;
+  const gone = existing === null ? [] : hidden.matched.filter((each) => !existing.has(idOf(each)));
+  return refusalOf(hidden, [{ table, isNew }], gone, session.config[CHECKED_TABLES]);
 }
 
 /** Takes the changes of all tables, because a rename can bring one that is not captured into the captured ones. */
@@ -82,8 +93,10 @@ export function followColumns(hidden: HiddenColumns, changes: readonly SchemaCha
       hidden.sharesRows(change.table, change.partitionTable, null);
       hidden.sharesRows(change.partitionTable, change.table, null);
     } else if (change.kind === "alter") followClauses(hidden, change.table, change.clauses ?? []);
-    else if (change.kind === "drop") hidden.forget(change.table);
-    else if (change.kind === "rename") {
+    else if (change.kind === "drop" || (change.kind === "create" && !change.ifNotExists)) hidden.forget(change.table);
+    else if (change.kind === "dropDatabase") {
+      for (const table of hidden.matched) if (table.schema === change.database) hidden.forget(table);
+    } else if (change.kind === "rename") {
       const columns = hidden.lastSeen(change.table)?.columns ?? null;
       hidden.tableRenamed(change.table, change.to, columns);
       hidden.forget(change.table);
@@ -103,10 +116,6 @@ function followClauses(hidden: HiddenColumns, table: TableName, clauses: readonl
   for (const [at, { former, name }] of renames.entries()) if (isHidden[at]) hidden.columnRenamed(table, former, name);
 
   const before = hidden.lastSeen(table)?.columns;
-  if (before === undefined) return;
-  const kept = before
-    .filter((column) => !clauses.some((clause) => clause.kind === "drop" && isSameName(clause.name, column)))
-    .map((column) => renames.find(({ former }) => isSameName(former, column))?.name ?? column);
-  const added = clauses.flatMap((clause) => (clause.kind === "add" ? clause.added.column.name : []));
-  hidden.see({ schema: table.schema, name: table.name, columns: [...new Set([...kept, ...added])] });
+  const columns = before && alterNames(before, clauses);
+  if (columns) hidden.see(withColumnNames(table, columns));
 }

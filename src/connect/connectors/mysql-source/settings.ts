@@ -90,6 +90,11 @@ export const SETTINGS = {
     oneOf: ["auto", "debezium", "storage"],
     doc: "With storage, BOOLEAN is an int8 and MariaDB's UUID is bytes. auto: that for a connector from release 0.4.",
   },
+  "odradek.checked.tables": {
+    type: "list",
+    default: [],
+    doc: "Tables whose masks are right after a migration that the binlog lacks. The task's error gives the value.",
+  },
   ...CAPTURE_SETTINGS,
   ...RECORD_SETTINGS,
   "time.precision.mode": { ...RECORD_SETTINGS["time.precision.mode"], default: "adaptive_time_microseconds" },

@@ -10,6 +10,7 @@ import { comparePlaces, type Place } from "./binlog/events.ts";
 import { compileRows, type DecodedCharset, type RowLayout } from "./binlog/rows.ts";
 import { type MappedColumn, readTableMap, readTableName, type TableMap, Type } from "./binlog/table-map.ts";
 import { loadDefinition } from "./catalog.ts";
+import { isUnknown, refusalOfTable, withColumnNames } from "./column-lineage.ts";
 import { type ChangedKeys, keyComparer } from "./parent-keys.ts";
 import { type SchemaHistory, UnknownDefinitionError } from "./schema/history.ts";
 import type { Session } from "./session.ts";
@@ -122,6 +123,7 @@ export class StreamedTables {
   changed(table: TableName): void {
     this.#evict(table);
     this.#snapshots.tableChanged(table);
+    this.#rereads.tableChanged(table);
   }
 
   /** After a restart of the server, the ids in table maps start again. */
@@ -186,6 +188,8 @@ export class StreamedTables {
   async #describe(name: TableName, map: TableMap, place: Place): Promise<StreamedTable> {
     const { server, config } = this.#session;
     await this.#checkTopic(name);
+    const { hidden } = this.#session.events.hooks;
+    const isNew = isUnknown(hidden, this.#history, name);
     const isFull = map.columns[0]?.name !== undefined;
     if (isFull) this.#history.onFullTableMap();
     const { columns: mapped, definition } = isFull
@@ -199,9 +203,10 @@ export class StreamedTables {
       .slice(0, layout.columns.findLastIndex(isVisible) + 1)
       .map((logged) => completed(logged, defined(logged.name)));
     const keyColumns = isFull ? keyOfFullMap(map, definition, columns) : keyOf(definition as Definition, columns);
-    const [{ hidden }, table] = [this.#session.events.hooks, qualifiedName(name)];
-    // A statement may have been unreadable, or kept out of the binlog.
-    hidden.seeAfterUnknownChanges({ schema: name.schema, name: name.name, columns: columns.map((each) => each.name) });
+    const [seen, table] = [withColumnNames(name, columns), qualifiedName(name)];
+    const refusal = await refusalOfTable(this.#session, seen, isNew);
+    if (refusal !== null) throw refusal;
+    hidden.see(seen);
     const events = this.#watched({ ...name, columns, keyColumns });
     for (const [at, { name: column }] of columns.entries()) {
       // Keys and signals do not depend on the lists of columns.

@@ -1,5 +1,6 @@
 /** Masks stay with their columns, and cascades are followed although the catalog no longer shows them. */
 import { expect, test } from "bun:test";
+import { REREAD_REQUEST } from "../../../../src/connect/settings/reread-requests.ts";
 
 const TABLE = `CREATE TABLE x (id int PRIMARY KEY, card text, pin text, note text);
   INSERT INTO x VALUES (1, 'secret', 'secret', 'open')`;
@@ -11,11 +12,13 @@ const masksOf = ({ name }) => ({
   "column.exclude.list": `${name}.x.pin`,
 });
 
+const unlogged = (sql) => `SET sql_log_bin = 0; ${sql}; SET sql_log_bin = 1`;
+const isOf = (table) => (record) => record.topic.endsWith(`.${table}`) && Boolean(record.value?.after);
+
 export function hidingTests(flavor: string, database): void {
   test.each([
     ["in the binlog", RENAMES, {}],
     ["that a snapshot precedes", RENAMES, { "snapshot.mode": "always" }],
-    ["outside the binlog", `SET sql_log_bin = 0; ${RENAMES}; SET sql_log_bin = 1`, { "snapshot.mode": "always" }],
   ])("masks and exclusions outlast renames %s", async (_, migration, settings) => {
     const db = await database(TABLE);
     const first = db.startAtDefaults(masksOf(db));
@@ -26,22 +29,88 @@ export function hidingTests(flavor: string, database): void {
     expect((await source.take(1)).map(({ value }) => value.after)).toEqual([RENAMED]);
   });
 
-  test("a mask covers each column that it may mean after renames outside the binlog", async () => {
-    const db = await database(`CREATE TABLE a (id int PRIMARY KEY, old text, card text);
-      CREATE TABLE b (id int PRIMARY KEY, card text, note text); CREATE TABLE c (id int PRIMARY KEY, card text);
-      CREATE TABLE d LIKE b; CREATE TABLE e LIKE b;
-      ${[..."abcde"].map((table) => `INSERT INTO ${table} (id, card) VALUES (1, 'secret')`).join(";")}`);
-    const settings = { "column.mask.with.3.chars": `${db.name}.[a-e].card`, "snapshot.mode": "always" };
-    const first = db.startAtDefaults(settings);
+  /** Returns the database, and a function that starts the source again after `migration`. */
+  async function migrated(migration, settings = {}) {
+    const db = await database(TABLE);
+    const other = await database();
+    const all = { ...masksOf(db), "database.include.list": `${db.name},${other.name}`, ...settings };
+    const first = db.startAtDefaults(all);
     await first.streaming();
     await first.stop();
-    await db.query(`SET sql_log_bin = 0; ALTER TABLE a DROP old; ALTER TABLE a RENAME COLUMN card TO old;
-      ALTER TABLE b CHANGE card note text, CHANGE note card text; ALTER TABLE c CHANGE card pan text, ADD more int;
-      ALTER TABLE d CHANGE card pan text, CHANGE note remark text; RENAME TABLE c TO c2, d TO d2;
-      SET sql_log_bin = 1`);
-    const rows = (await db.startAtDefaults(settings, first.offset).take(5)).map(({ value }) => value.after);
-    expect(JSON.stringify(rows)).not.toContain("secret");
-    expect(rows.at(-1)).toEqual({ id: 1, card: "***", note: null });
+    await db.query(migration.replaceAll("$other", other.name));
+    return [db, (more = {}, lost = {}) => db.startAtDefaults({ ...all, ...more }, { ...first.offset, ...lost })];
+  }
+
+  /** The source's error, or else the rows up to the end of a snapshot or to the first with a hidden value. */
+  function refusalOf(source) {
+    const rowsOf = (records) => JSON.stringify(records.map(({ value }) => value?.after));
+    const isLast = ({ value }) => value?.source.snapshot === "last";
+    const records = source.pollUntil((all) => all.some(isLast) || rowsOf(all).includes("secret"));
+    return records.then(rowsOf, (error) => error.message);
+  }
+
+  test.each([
+    ["a rename of the columns and the table", RENAMES],
+    ["a rename to the name of a dropped column", "ALTER TABLE x DROP note, DROP pin, RENAME COLUMN card TO note"],
+    ["an exchange of two names", "ALTER TABLE x CHANGE card note text, CHANGE note card text"],
+    ["a rename with a new column", "ALTER TABLE x CHANGE card pan text, ADD more int; RENAME TABLE x TO y"],
+    ["a rename of most columns", "ALTER TABLE x CHANGE card a text, CHANGE note b text; RENAME TABLE x TO y"],
+    [
+      "a rename while another database gets a similar table",
+      "CREATE TABLE $other.x LIKE x; ALTER TABLE x CHANGE card a text, CHANGE note b text; RENAME TABLE x TO y",
+    ],
+    ["a rename into another database", "ALTER TABLE x CHANGE card a text, DROP note; RENAME TABLE x TO $other.y"],
+    ["a rotation of the table", "RENAME TABLE x TO archive; CREATE TABLE x LIKE archive"],
+    ["a rename to the name of a dropped table", "DROP TABLE t; RENAME TABLE x TO t"],
+  ])("a snapshot is refused after %s outside the binlog", async (_, migration) => {
+    const [, start] = await migrated(unlogged(migration), { "snapshot.mode": "always" });
+    expect(await refusalOf(start())).toContain("odradek.checked.tables=");
+  });
+
+  test("the stream and a reading are refused after a rename outside the binlog", async () => {
+    const [db, start] = await migrated(unlogged("RENAME TABLE x TO y"));
+    expect(await refusalOf(start({ [`${REREAD_REQUEST}db.${db.name}.y`]: "1" }))).toContain(`${db.name}.y may have`);
+    await db.query("UPDATE y SET note = 'later'");
+    expect(await refusalOf(start())).toContain(`${db.name}.y may have`);
+  });
+
+  test("a refusal ends when the rules have the new names, or when the table is checked", async () => {
+    const migration = unlogged("ALTER TABLE x RENAME COLUMN card TO pan, DROP pin");
+    const [db, start] = await migrated(migration, { "snapshot.mode": "when_needed" });
+    const lost = { file: "gone.000001", gtids: null };
+    const renamed = { "column.mask.with.3.chars": `${db.name}.x.(card|pan)` };
+    const [, checked] = /odradek.checked.tables=(\S+)/.exec(await refusalOf(start(renamed, lost)));
+    for (const remedy of [{ "odradek.checked.tables": checked }, { "column.exclude.list": "" }]) {
+      const records = await start({ ...renamed, ...remedy }, lost).pollUntil((all) => all.some(isOf("x")));
+      expect(records.find(isOf("x")).value.after).toEqual(RENAMED);
+    }
+  });
+
+  test.each([
+    ["a snapshot", { "snapshot.mode": "always" }],
+    ["the stream", {}],
+  ])("%s hides no other column after ordinary migrations", async (_, settings) => {
+    const [db, start] = await migrated(
+      `UPDATE x SET note = 'early'; ALTER TABLE x ADD a int AFTER id; UPDATE x SET a = 1;
+      ${unlogged("CREATE TABLE u (id int PRIMARY KEY, card text)")}; CREATE TABLE w LIKE x;
+      INSERT INTO w (id, card) VALUES (1, 'w'); INSERT INTO u VALUES (1, 'u')`,
+      settings,
+    );
+    const source = start({ [`${REREAD_REQUEST}db.${db.name}.x`]: "1" });
+    const records = await source.pollUntil((all) => all.some((each) => isOf("u")(each) && each.value.op === "c"));
+    const last = (table) => records.findLast(isOf(table)).value.after;
+    expect([last("x"), last("w").card, last("u").card]).toEqual([
+      { id: 1, a: 1, card: "***", note: "early" },
+      "w",
+      "u",
+    ]);
+  });
+
+  test("a chunk is not refused for a migration that the stream reads after its query", async () => {
+    const [db, start] = await migrated("UPDATE t SET v = 'z'; ALTER TABLE x MODIFY note text FIRST");
+    const source = start({ [`${REREAD_REQUEST}db.${db.name}.x`]: "1", "max.batch.size": "1" });
+    const records = await source.pollUntil((all) => all.some(isOf("x")));
+    expect(records.find(isOf("x")).value.after).toEqual({ id: 1, card: "***", note: "open" });
   });
 
   test("masks and exclusions follow a partition into the table that it is exchanged with", async () => {

@@ -69,6 +69,17 @@ function alterColumns(
   });
 }
 
+/** As `applyAlter`, for a table of which only the names of the columns are known. */
+export function alterNames(
+  names: readonly string[],
+  clauses: readonly Clause[],
+): readonly { readonly name: string }[] | null {
+  const anyType = { type: "int", isNullable: true, isUnsigned: false, length: null, scale: null, labels: [] };
+  const old = { ...EMPTY_TABLE, columns: names.map((name) => ({ name, ...anyType })) };
+  const edits = ofKind(applicable(old, clauses), "add", "drop", "change", "renameColumn");
+  return alterColumns(old.columns, edits, ({ column }) => column);
+}
+
 function addedIndexes(clauses: readonly Clause[]): { readonly index: IndexClause; readonly isOptional: boolean }[] {
   return ofKind(clauses, "add", "change", "addIndex").flatMap((clause) => {
     if (clause.kind === "addIndex") return clause;

@@ -154,6 +154,11 @@ export class SchemaHistory {
     );
   }
 
+  /** Whether the captured tables have been listed, by `prepare` or in the stored offset. */
+  get isPrepared(): boolean {
+    return this.#definitions.scope !== "";
+  }
+
   idOf(table: TableName): string {
     return this.#definitions.idOf(table);
   }
