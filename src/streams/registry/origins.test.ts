@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { inspect } from "node:util";
 import { registered } from "../../common/schemas/codec/testing/codecs.ts";
 import { copiedOriginOf, originOf, versionsKeepingType, withOrigin } from "./origins.ts";
 import { SchemaVersion } from "./schema-version.ts";
@@ -32,6 +33,11 @@ test("a spread keeps the origin of another message than the serde's own", () => 
   const other = { ...origin, isOtherMessage: true };
   const { id: _, ...copy } = withOrigin({ id: 1 }, other);
   expect([copiedOriginOf(copy), copiedOriginOf({ ...withOrigin({ id: 1 }, origin) })]).toEqual([other, undefined]);
+});
+
+test("a printed value shows nothing of its origin, whose URL may have a password", () => {
+  const value = withOrigin({ id: 1 }, { ...origin, url: "http://user:secret@registry", isOtherMessage: true });
+  expect(inspect(value) + Bun.inspect(value)).not.toContain("secret");
 });
 
 test("a time keeps its instant in a schema with another unit, or is not written", () => {

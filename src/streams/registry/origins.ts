@@ -25,18 +25,34 @@ const origins = hiddenMember<Origin>();
 /** Unlike the hidden member, a spread copies it. Only a value whose copies would change their type has it. */
 const COPIED_ORIGIN = Symbol("odradek.origin");
 
+/** `console.log` prints a symbol property, but no private field. An origin's URL may have a password. */
+class CopiedOrigin {
+  readonly #origin: Origin;
+
+  constructor(origin: Origin) {
+    this.#origin = origin;
+  }
+
+  get origin(): Origin {
+    return this.#origin;
+  }
+}
+
+type Copyable = { [COPIED_ORIGIN]?: CopiedOrigin };
+
 /** The value must have just been decoded. */
 export function withOrigin(value: JsonValue, origin: Origin): JsonValue {
   if (typeof value !== "object" || value === null) return value;
   origins.set(value, origin);
-  return origin.isOtherMessage ? Object.assign(value, { [COPIED_ORIGIN]: origin }) : value;
+  if (origin.isOtherMessage) (value as Copyable)[COPIED_ORIGIN] = new CopiedOrigin(origin);
+  return value;
 }
 
 export const originOf: (value: JsonValue) => Origin | undefined = origins.get;
 
 /** Of a value that was copied with a spread, and perhaps changed. */
 export const copiedOriginOf = (value: JsonValue): Origin | undefined =>
-  (value as { [COPIED_ORIGIN]?: Origin } | null)?.[COPIED_ORIGIN];
+  (value as Copyable | null)?.[COPIED_ORIGIN]?.origin;
 
 export interface Destination {
   readonly url: string;
