@@ -263,7 +263,7 @@ export class RegistrySerde<T> implements Serde<T> {
     return this.#writeWith(output, value, version, keepsUnknown, null);
   }
 
-  /** Without an origin, a bigint does not say in which unit the application has read it. */
+  /** Without an origin, a number does not say in which unit the application has read it. */
   #checkUnits(value: JsonValue, version: SchemaVersion): void {
     const others = this.#derive("units", String(version.id), () =>
       this.#relatives()
@@ -281,8 +281,8 @@ export class RegistrySerde<T> implements Serde<T> {
     )
       return;
     throw new TypeError(
-      `It has a time as a bigint, and the application reads that field in another unit than schema id ${version.id} has. ` +
-        "Give the serde that reads it the `schema` that you write, or pass a Date or a text in RFC 3339.",
+      `It has a time as a number, and the application reads that field in another unit than schema id ${version.id} has. ` +
+        "Give the serde that reads it the `schema` that you write, or pass a timestamp as a Date or a text in RFC 3339.",
     );
   }
 

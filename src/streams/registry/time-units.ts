@@ -43,14 +43,20 @@ export function unitConverter(from: RegisteredSchema, to: RegisteredSchema): Con
   };
 }
 
-/** Whether a value has a bigint where the two schemas have times in different units. It could then be in either. */
+/**
+ * Whether a value has a number, of the type that `from` is decoded to, where the two schemas have times in different
+ * units. It could then be in either.
+ */
 export function hasAmbiguousTime(value: unknown, from: AvroType, to: AvroType): boolean {
   if (from.kind === "union" || to.kind === "union") {
     const branchesOf = (type: AvroType): readonly AvroType[] => (type.kind === "union" ? type.branches : [type]);
     const contentOf = (branch: AvroType): unknown => (value as JsonObject | null)?.[branchName(branch)] ?? value;
     return branchesOf(from).some((a) => branchesOf(to).some((b) => hasAmbiguousTime(contentOf(a), a, b)));
   }
-  if (typeof value === "bigint") return differInUnits(from, to, { style: "typed", targets: new Map() });
+  if (from.kind === "int" || from.kind === "long") {
+    const mayBeDecoded = from.kind === "int" ? typeof value === "number" : typeof value === "bigint";
+    return mayBeDecoded && differInUnits(from, to, { style: "typed", targets: new Map() });
+  }
   if (typeof value !== "object" || value === null) return false;
   if (from.kind === "array" && to.kind === "array")
     return Object.values(value).some((item) => hasAmbiguousTime(item, from.items, to.items));

@@ -391,3 +391,17 @@ test("a copy with a time in another unit is refused, and one with a Date is writ
   const [sent] = (await topic.encode([{ value: { at: new Date(2) } }])).messages;
   expect((await topic.decode(sent)).value).toEqual({ at: new Date(2) });
 });
+
+test("a copy with a time of day in another unit is refused", async () => {
+  const withType = (type, logicalType) =>
+    JSON.stringify({ type: "record", name: "Opening", fields: [{ name: "at", type: { type, logicalType } }] });
+  const older = typedTopic("hours", { value: serde({ schema: withType("int", "time-millis") }) });
+  const [message] = (await older.encode([{ value: { at: 2_000 } }])).messages;
+  const schema = withType("long", "time-micros");
+  await new RegistryClient({ url: broker.schemaRegistryUrl }).register("hours-value", { schema });
+  const topic = typedTopic("hours", { value: serde() });
+  const { value } = await topic.decode(message);
+  await expect(topic.encode([{ value: { ...value } }])).rejects.toThrow("reads that field in another unit");
+  const [sent] = (await topic.encode([{ value: { at: 2_000_000n } }])).messages;
+  expect((await topic.decode(sent)).value).toEqual({ at: 2_000_000n });
+});
