@@ -22,7 +22,7 @@ import { StreamsError, UnavailableError } from "./errors.ts";
 import { KeyEncoding, valueKeyEncoder, withLaterFields } from "./registry/key-encoding.ts";
 import { copiedOriginOf, type Origin, originOf, versionsKeepingType, withOrigin } from "./registry/origins.ts";
 import type { ReaderSchema } from "./registry/reader-schema.ts";
-import type { SchemaVersion } from "./registry/schema-version.ts";
+import { SchemaVersion } from "./registry/schema-version.ts";
 import { Subjects } from "./registry/subjects.ts";
 import { avroTypeOf, hasAmbiguousTime, haveOtherUnits } from "./registry/time-units.ts";
 import { withHooks } from "./serde-hooks.ts";
@@ -179,8 +179,7 @@ export class RegistrySerde<T> implements Serde<T> {
       if (written.schema.schemaType !== "PROTOBUF" && resolve !== null) return value as T;
       if (part === "key" && written.schema.schemaType === "PROTOBUF") this.#keyMessages.add(written.name as string);
       const known = part === "stored key" ? this.#origins.stored : this.#origins.other;
-      const origin =
-        known.get(written) ?? known.getOrInsert(written, this.#originOf(written, version, part === "stored key"));
+      const origin = known.get(written) ?? known.getOrInsert(written, this.#originOf(written, part === "stored key"));
       return withOrigin(value, origin) as T;
     } catch (cause) {
       throw new TypeError(
@@ -190,10 +189,10 @@ export class RegistrySerde<T> implements Serde<T> {
     }
   }
 
-  /** `byDefault` is the same schema, for the message that this serde writes. */
-  #originOf(version: SchemaVersion, byDefault: SchemaVersion, isStoredKey: boolean): Origin {
+  #originOf(version: SchemaVersion, isStoredKey: boolean): Origin {
     const { url, message } = this.#options;
-    const usual = this.#reader?.name ?? this.#subjects.schemas.get(version.id)?.name ?? byDefault.name;
+    // The version may be that of a relative, which writes another message.
+    const usual = this.#reader?.name ?? new SchemaVersion(version.id, version.schema, message).name;
     const isResolved = (this.#reader?.resolverFor(version, "typed") ?? null) !== null;
     const declared = this.#reader === null && message === undefined ? null : usual;
     const isOtherMessage = version.schema.schemaType === "PROTOBUF" && version.name !== usual;

@@ -4,6 +4,7 @@ import { runCommand } from "../../../src/cli/testing/run.ts";
 import { RegistryClient } from "../../../src/common/schemas/codec/registry-client.ts";
 import { typedTopic } from "../../../src/lib/client.ts";
 import { Serdes, StreamsBuilder, TopologyTestDriver } from "../../../src/streams/index.ts";
+import { hooksOf } from "../../../src/streams/serde-hooks.ts";
 import { until } from "../../harness/wait.ts";
 import { producerOf, schemaOf } from "./encodings/schemas.ts";
 import { application, broker, reaches, useBroker } from "./support.ts";
@@ -338,6 +339,16 @@ describe("with two messages in one Protobuf file", () => {
     expect((await pass("two-f", copied({}), { message: "Order" }))[1]).toBe("02021007");
     expect((await pass("two-g", copied({ item: 1 })))[1]).toBe("0008071001");
     expect((await pass("two-h", (stream) => stream.mapValues(({ id }) => ({ id }))))[1]).toBe("000807");
+  });
+
+  test("a copy stays what it is, also if only a serde of another message has loaded its schema", async () => {
+    const [own, other] = [withFile({ schema: undefined }), withFile({ message: "Cancel" })];
+    const peers = new Set();
+    for (const each of [own, other]) hooksOf(each).join(peers);
+    await other.open({ topic: "two-k", isKey: false, isWritten: true, isInternal: false });
+    const copy = { ...own.deserialize(other.serialize({ id: 7 }, "two-k"), "two-k") };
+    const [sent] = (await typedTopic("two-l", { value: withFile() }).encode([{ value: copy }])).messages;
+    expect(Buffer.from(sent.value).toString("hex", 5)).toBe("02021007");
   });
 
   test("a message that is taken out of another keeps its type", async () => {
