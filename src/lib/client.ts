@@ -5,7 +5,7 @@ export * from "../client/api/index.ts";
 export { Decimal, type DecimalInput, type DecimalRounding } from "../common/numbers/decimal-number.ts";
 export type { RegistryClientOptions } from "../common/schemas/codec/registry-client.ts";
 export { type ClientFile, readClientFile } from "../streams/client-file.ts";
-export type { RegistrySerdeOptions } from "../streams/registry-serde.ts";
+export type { RegistrySerdeOptions } from "../streams/registry/serde-options.ts";
 export { type Serde, Serdes } from "../streams/serdes.ts";
 export {
   type EncodedMessage,

@@ -26,7 +26,7 @@ export type { Joined, StreamJoined } from "./dsl/stream-joins.ts";
 export { InvalidStateStoreError, RecordError, StreamsError, TopologyError } from "./errors.ts";
 export type { ForwardedRecord, Processor, ProcessorContext, ProcessorSupplier } from "./operators/processor.ts";
 export { type BufferConfig, Suppressed } from "./operators/suppress.ts";
-export type { RegistrySerdeOptions } from "./registry-serde.ts";
+export type { RegistrySerdeOptions } from "./registry/serde-options.ts";
 export type { RestoreProgress } from "./runtime/restore.ts";
 export { type Serde, Serdes, type SerdeUse } from "./serdes.ts";
 export type { HostInfo, StreamsConfig } from "./settings.ts";

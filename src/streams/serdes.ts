@@ -1,7 +1,7 @@
 /** Serdes for text, numbers, JSON and bytes, with the encodings of Java's `Serdes`. */
 import { int32, int32Bytes, int64, int64Bytes } from "./bytes.ts";
 import { jsonTextOf, parseJsonText } from "./json-values.ts";
-import type { RegistrySerdeOptions } from "./registry-serde.ts";
+import type { RegistrySerdeOptions } from "./registry/serde-options.ts";
 import { hooksOf, withHooks } from "./serde-hooks.ts";
 
 /** Converts keys or values. It never sees null: a null key or value stays null. */
