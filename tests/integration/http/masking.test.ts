@@ -7,8 +7,19 @@ import { basic, openTail, startHttpCluster, withUsers } from "../../harness/http
 import { temporary } from "../../harness/place.ts";
 import { until } from "../../harness/wait.ts";
 
-const manual = readFileSync(new URL("../../../docs/masking.md", import.meta.url), "utf8");
-const RULES = `${manual.split("```yaml\n")[2].split("```")[0]}---
+const RULES = `apiVersion: odradek/v1
+kind: MaskingRule
+metadata:
+  name: cards
+spec:
+  topics: orders
+  viewers: [Group:support]
+  fields:
+    - { path: value.card.number, keepLast: 4 }
+    - { path: value.card.cvv, remove: true }
+    - { path: value.**.email, replace: "[hidden]" }
+    - { path: headers.authorization, remove: true }
+---
 { apiVersion: odradek/v1, kind: MaskingRule, metadata: { name: keys },
   spec: { topics: "ord.*", fields: [{ path: key, replace: k }] } }`;
 /** They differ in length, and end alike. */
