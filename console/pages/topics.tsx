@@ -82,7 +82,7 @@ const columns: Column<TopicSummary>[] = [
 export function TopicHealth({ topic }: { topic: TopicSummary }): JSX.Element {
   const { unhealthyPartitions, offlinePartitions, records } = topic;
   if (offlinePartitions) return <Badge tone="bad">{plural(offlinePartitions, "offline partition")}</Badge>;
-  if (unhealthyPartitions === 0) return <Healthy isReachable={records !== null}>healthy</Healthy>;
+  if (unhealthyPartitions === 0) return <Healthy isReachable={records !== null}>replicas in sync</Healthy>;
   return <Badge tone="warn">{plural(unhealthyPartitions, "unhealthy partition")}</Badge>;
 }
 

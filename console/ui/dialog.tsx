@@ -143,6 +143,8 @@ export function FormDialog(props: FormDialogProps): JSX.Element {
 }
 
 interface ConfirmProps extends Parent {
+  /** Such as "the setting's", where the dialog speaks of several things. */
+  readonly whose?: string;
   readonly action: string;
   /** What the user has to type first, for a change that loses data. */
   readonly name?: string;
@@ -151,7 +153,7 @@ interface ConfirmProps extends Parent {
   readonly more?: ComponentChildren;
 }
 
-export function Confirm({ action, name, submit, more, children }: ConfirmProps): JSX.Element {
+export function Confirm({ action, name, whose = "its", submit, more, children }: ConfirmProps): JSX.Element {
   const [typed, setTyped] = useState<string | undefined>();
   return (
     <FormDialog
@@ -163,7 +165,7 @@ export function Confirm({ action, name, submit, more, children }: ConfirmProps):
       onInput={(values) => setTyped(values.name)}
     >
       <p>{children}</p>
-      {name !== undefined && <Input label="Type its name to confirm" name="name" placeholder={name} />}
+      {name !== undefined && <Input label={`Type ${whose} name to confirm`} name="name" placeholder={name} />}
       {more}
     </FormDialog>
   );

@@ -154,8 +154,8 @@ async function unlessItDeletes(
   const loss = await lossBy(path, kind, name, value);
   if (loss === null) return save();
   openDialog(
-    <Confirm action={`${verb} and delete records`} name={name} submit={save}>
-      {loss} Changing it back does not restore them. The setting is <code>{name}</code>.
+    <Confirm action={`${verb} and delete records`} name={name} whose="the setting's" submit={save}>
+      {loss} Changing <code>{name}</code> back does not restore them.
     </Confirm>,
   );
   return null;

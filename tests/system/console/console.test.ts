@@ -284,7 +284,7 @@ inBrowser("one node", () => {
       await broker.kill();
       await sees(page, /does not respond. What is shown may be out of date/);
       expect(await link(page, "typed").isVisible()).toBe(true);
-      const table = page.locator(".card > *", { has: page.getByText("healthy") });
+      const table = page.locator(".card > *", { has: page.getByText("replicas in sync") });
       expect(await table.evaluate((element) => getComputedStyle(element).filter)).toBe("grayscale(1)");
     }));
 });

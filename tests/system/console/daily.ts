@@ -45,7 +45,7 @@ export function dailyFlows(siteOf, options) {
       await button(page, "Edit cleanup.policy").click();
       await field(page, "compact").check();
       await button(dialog(page), "Save").click();
-      await field(page, "Type its name to confirm").fill("cleanup.policy");
+      await field(page, "Type the setting's name to confirm").fill("cleanup.policy");
       await submit(page, "Save and delete records");
       await rows(page, /^cleanup\.policycompact,delete/).waitFor();
     });

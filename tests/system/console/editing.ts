@@ -168,7 +168,7 @@ export function editingFlows(site, worker) {
       await sees(dialog(page), "kept for 7 ms. That deletes up to 2 records of 2");
       await sees(dialog(page), "No group would lose unread records.");
       expect(await button(page, "Save and delete records").isDisabled()).toBe(true);
-      await field(page, "Type its name to confirm").fill("retention.ms");
+      await field(page, "Type the setting's name to confirm").fill("retention.ms");
       await submit(page, "Save and delete records");
       await rows(page, /^retention\.ms7 /).waitFor();
     });

@@ -133,7 +133,7 @@ export function failureFlows(settingsOf: (httpPort: number) => Record<string, st
         await rows(region(page, "Brokers"), /^2.*down/).waitFor();
         await link(page, "Topics").click();
         await rows(page, /^alone.*unknown/).waitFor();
-        await counts(page.getByText("healthy", { exact: true }), 0);
+        await counts(page.getByText("replicas in sync", { exact: true }), 0);
       });
     });
   });
