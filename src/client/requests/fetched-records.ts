@@ -44,7 +44,7 @@ export interface DecodeLimits {
 }
 
 const defaultLimits: DecodeLimits = { decompressedBytes: INFLATED_BYTES_MAX, headers: Infinity };
-const noHeaders: readonly RecordHeader[] = [];
+export const noHeaders: readonly RecordHeader[] = [];
 
 export class FetchedRecords {
   /** The offset to fetch or commit next: past everything that was returned or skipped. */
@@ -88,9 +88,20 @@ export class FetchedRecords {
     return this.cursor.bytes === this.fetched.records && !this.hasLegacy;
   }
 
+  /** The open batch, if it was decompressed into a buffer of its own. Null for the message formats v0 and v1. */
+  get decompressed(): Uint8Array | null {
+    const { bytes } = this.cursor;
+    return bytes.buffer === this.fetched.records.buffer || this.hasLegacy ? null : bytes;
+  }
+
   /** Of the open batch; 0 unless it was compressed. */
   get decompressedBytes(): number {
     return this.cursor.bytes === this.fetched.records ? 0 : this.cursor.bytes.length;
+  }
+
+  /** Whether a whole batch has offsets from `nextOffset` on. */
+  get hasUnread(): boolean {
+    return this.nextOffset < this.batchEndOffset || this.hasNextBatch();
   }
 
   get sizeBytes(): number {
@@ -118,20 +129,35 @@ export class FetchedRecords {
     return records;
   }
 
-  private nextInBatch(): ConsumerRecord | null {
-    const { cursor, timestampType } = this;
-    const { topic, partition } = this.fetched;
+  /**
+   * Moves to the next record of the open batch, and makes no object or view for it. The cursor describes that record
+   * until the next call. Null if the batch has no more: `read` then opens the next one. @throws as `read` does
+   */
+  skim(): RecordCursor | null {
+    if (!this.advance()) return null;
+    this.nextOffset = this.cursor.offset + 1;
+    return this.cursor;
+  }
+
+  private advance(): boolean {
+    const { cursor } = this;
     let hasRecord = cursor.next();
     // A fetch can begin deep in a large batch.
     while (hasRecord && cursor.offset < this.nextOffset) hasRecord = cursor.next();
-    if (!hasRecord) {
+    if (hasRecord && cursor.headersCount > this.limits.headers) {
+      throw this.tooLarge(cursor.offset, `has more than ${this.limits.headers} headers`);
+    }
+    return hasRecord;
+  }
+
+  private nextInBatch(): ConsumerRecord | null {
+    const { cursor, timestampType } = this;
+    const { topic, partition } = this.fetched;
+    if (!this.advance()) {
       const message = this.legacy.pop();
       return message === undefined ? null : { topic, partition, timestampType, ...message };
     }
     const { offset, timestamp } = cursor;
-    if (cursor.headersCount > this.limits.headers) {
-      throw this.tooLarge(offset, `has more than ${this.limits.headers} headers`);
-    }
     if (this.rulesOut?.(cursor)) {
       return { topic, partition, offset, timestamp, timestampType, key: null, value: null, headers: noHeaders };
     }

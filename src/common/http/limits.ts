@@ -17,6 +17,8 @@ export const limits = {
   /** The part of it that only requests of up to `smallRequestBytes` can use. */
   memoryForSmallRequestsBytes: 10 * MIB,
   smallRequestBytes: 256 << 10,
+  /** Beside the budget: the batches that pages have ended in. */
+  openBatchBytes: 8 * MIB,
   /** How long HTTP work may go on in one turn of the event loop. */
   sliceMs: 5,
   /** Of a body with records. */

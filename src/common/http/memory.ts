@@ -47,6 +47,11 @@ export class Reservation {
     return bytes <= 0 || this.#budget.usedBytes + bytes <= limits.memoryBytes - kept;
   }
 
+  /** Three quarters of the budget are free, so a request may hold more than it must, to save work. */
+  get hasPlenty(): boolean {
+    return this.#budget.usedBytes < limits.memoryBytes / 4;
+  }
+
   tryAdd(bytes: number): boolean {
     if (!this.hasRoomFor(bytes)) return false;
     this.set(this.#bytes + bytes);

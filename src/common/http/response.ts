@@ -1,30 +1,37 @@
 /** Sends large responses a chunk at a time. The next chunk is rendered only when the client has taken the last. */
 import type { OutgoingHttpHeaders, ServerResponse } from "node:http";
 import type { FastifyReply } from "fastify";
+import { ByteSink } from "../../../base/byte-sink.ts";
 import type { Steps } from "../../../base/slices.ts";
-import { limits } from "./limits.ts";
 import type { RequestWork } from "./work.ts";
 
-/** Short pieces of text. An empty one only marks a place where rendering may be suspended. */
-export type Pieces = Generator<string, void, void>;
+/**
+ * Short pieces of text. One that is in UTF-8 already need be valid only until the next is asked for. An empty string
+ * only marks a place where rendering may be suspended.
+ */
+export type Pieces = Generator<string | Uint8Array, void, void>;
 
-const CHUNK_CHARACTERS = 32 << 10;
-/** Each write is a system call. A long response uses these while more than half of the memory budget is free. */
-const LARGE_CHUNK_CHARACTERS = 128 << 10;
-const LARGE_CHUNK_MEMORY_BYTES = 4 * LARGE_CHUNK_CHARACTERS;
+const CHUNK_BYTES = 32 << 10;
+/** Each write is a system call. A long response uses these while memory is plentiful. */
+const LARGE_CHUNK_BYTES = 128 << 10;
+const LARGE_CHUNK_MEMORY_BYTES = 4 * LARGE_CHUNK_BYTES;
 const ITEMS_PER_PIECE = 100;
-/** One chunk as text and as bytes: it can end with a piece of 48 KiB. To be reserved by whoever sends pieces. */
+/** One chunk, and the socket's copy: it can end with a piece of 48 KiB. To be reserved by whoever sends pieces. */
 export const CHUNK_MEMORY_BYTES = 192 << 10;
 
 /** With the status and headers that the reply has. A short response gets a Content-Length. */
 export async function sendPieces(reply: FastifyReply, pieces: Pieces): Promise<FastifyReply> {
   const { work } = reply.request;
-  const first = await work.slices.run(nextChunk(pieces, CHUNK_CHARACTERS));
-  if (first.length < CHUNK_CHARACTERS) return reply.send(first);
+  const first = await work.slices.run(nextChunk(pieces, CHUNK_BYTES));
+  if (first.length < CHUNK_BYTES) {
+    const text = first.takeText();
+    recycle(first);
+    return reply.send(text);
+  }
   const response = reply.hijack().raw;
   response.writeHead(reply.statusCode, reply.getHeaders() as OutgoingHttpHeaders);
   try {
-    await write(response, work.signal, first);
+    await writeChunk(response, work.signal, first);
     await writePieces(response, work, pieces);
     response.end();
   } catch (bug) {
@@ -47,40 +54,55 @@ export function* listJson(name: string, count: number, itemAt: (index: number) =
 
 export async function writePieces(response: ServerResponse, work: RequestWork, pieces: Pieces): Promise<void> {
   const { memory, slices, signal } = work;
-  const isLarge = memory.hasRoomFor(limits.memoryBytes / 2) && memory.tryAdd(LARGE_CHUNK_MEMORY_BYTES);
-  const length = isLarge ? LARGE_CHUNK_CHARACTERS : CHUNK_CHARACTERS;
+  const isLarge = memory.hasPlenty && memory.tryAdd(LARGE_CHUNK_MEMORY_BYTES);
+  const length = isLarge ? LARGE_CHUNK_BYTES : CHUNK_BYTES;
   try {
     while (!signal.aborted) {
       const chunk = await slices.run(nextChunk(pieces, length));
-      if (chunk !== "") await write(response, signal, chunk);
-      if (chunk.length < length) return;
+      const isLast = chunk.length < length;
+      await writeChunk(response, signal, chunk);
+      if (isLast) return;
     }
   } finally {
     if (isLarge) memory.set(memory.bytes - LARGE_CHUNK_MEMORY_BYTES);
   }
 }
 
-function* nextChunk(pieces: Pieces, length: number): Steps<string> {
-  let chunk = "";
+/** Its last chunk has been sent, so the next one of any response can use its memory. */
+let spare: ByteSink | null = null;
+
+function recycle(chunk: ByteSink): void {
+  if (chunk.capacity <= 2 * LARGE_CHUNK_BYTES) spare = chunk;
+}
+
+function* nextChunk(pieces: Pieces, length: number): Steps<ByteSink> {
+  const chunk = spare ?? new ByteSink();
+  spare = null;
   while (chunk.length < length) {
     const { done, value } = pieces.next();
     if (done) break;
     if (value === "") yield;
-    chunk += value;
+    else if (typeof value === "string") chunk.text(value);
+    else chunk.bytes(value);
   }
   return chunk;
 }
 
-/** Resolves when the connection can take more, or has closed. */
-export async function write(response: ServerResponse, signal: AbortSignal, text: string): Promise<void> {
-  if (signal.aborted || response.write(text)) return;
+async function writeChunk(response: ServerResponse, signal: AbortSignal, chunk: ByteSink): Promise<void> {
+  if (chunk.length > 0) await write(response, signal, chunk.take());
+  // The stream of a response that has ended early may still refer to the bytes.
+  if (!signal.aborted) recycle(chunk);
+}
+
+/** Resolves when the connection has taken it, or has closed. */
+export async function write(response: ServerResponse, signal: AbortSignal, data: string | Uint8Array): Promise<void> {
+  if (signal.aborted) return;
   await new Promise<void>((resolve) => {
     const done = (): void => {
-      response.off("drain", done);
       signal.removeEventListener("abort", done);
       resolve();
     };
-    response.on("drain", done);
     signal.addEventListener("abort", done);
+    response.write(data, done);
   });
 }

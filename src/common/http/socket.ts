@@ -16,6 +16,10 @@ const PIECE_BYTES = 4 << 10;
 const UNREAD_BYTES_MAX = 16 << 10;
 /** For the checks of a request, which run after its piece has been parsed. */
 const REQUEST_MS = 0.1;
+const SCRATCH_BYTES = 192 << 10;
+
+/** All sockets join their chunks here, because a new buffer for each write would never be in the processor's cache. */
+let scratch: Buffer | undefined;
 
 export interface SharedResources {
   readonly clock: Clock;
@@ -118,10 +122,11 @@ export class LinkSocket extends Duplex {
     if (this.#waitsFor === "parser") this.#parseLater(false);
   }
 
-  /** Text is encoded here, into one buffer that can be freed as soon as it has been sent. */
+  /** The chunks become one write. What the link does not take at once gets a buffer that is freed when it is sent. */
   override _writev(chunks: { chunk: Buffer | string; encoding: BufferEncoding }[], done: () => void): void {
     const size = chunks.reduce((sum, { chunk, encoding }) => sum + Buffer.byteLength(chunk, encoding), 0);
-    const bytes = Buffer.allocUnsafeSlow(size);
+    scratch ??= Buffer.allocUnsafeSlow(SCRATCH_BYTES);
+    const bytes = size < SCRATCH_BYTES ? scratch.subarray(0, size) : Buffer.allocUnsafeSlow(size);
     let at = 0;
     for (const { chunk, encoding } of chunks) {
       at += typeof chunk === "string" ? bytes.write(chunk, at, encoding) : chunk.copy(bytes, at);
@@ -225,7 +230,10 @@ export class LinkSocket extends Duplex {
     const taken = this.link.write(unsent.bytes.subarray(unsent.sentCount));
     if (taken > 0) this.madeProgress();
     unsent.sentCount += taken;
-    if (unsent.sentCount < unsent.bytes.length) return;
+    if (unsent.sentCount < unsent.bytes.length) {
+      if (unsent.bytes.buffer === scratch?.buffer) unsent.bytes = new Uint8Array(unsent.bytes);
+      return;
+    }
     free(unsent.bytes);
     this.#unsent = null;
     unsent.done();

@@ -51,15 +51,15 @@ export class JsonSink extends ByteSink {
     } else this.text(String(value));
   }
 
-  /** The bytes before `end` as a string, which is valid only if they are UTF-8. Returns whether all are ASCII. */
-  string(bytes: Uint8Array, end: number): boolean {
-    if (end >= NATIVE_BYTES_MIN) return this.#longString(bytes, end);
-    this.reserve(ESCAPE_BYTES_MAX * end + 2);
+  /** These bytes as a string, which is valid only if they are UTF-8. Returns whether all are ASCII. */
+  string(bytes: Uint8Array, start: number, end: number): boolean {
+    if (end - start >= NATIVE_BYTES_MIN) return this.#longString(bufferOf(bytes).subarray(start, end));
+    this.reserve(ESCAPE_BYTES_MAX * (end - start) + 2);
     const { buffer } = this;
     let to = this.length;
     let allBits = 0;
     buffer[to++] = QUOTE;
-    for (let at = 0; at < end; at++) {
+    for (let at = start; at < end; at++) {
       const byte = bytes[at] as number;
       const escaped = escapes[byte] as number;
       allBits |= byte;
@@ -80,9 +80,9 @@ export class JsonSink extends ByteSink {
     return allBits < 0x80;
   }
 
-  /** The bytes before `end` as a string in base64. */
-  base64(bytes: Uint8Array, end: number): void {
-    const text = (end === bytes.length ? bytes : bytes.subarray(0, end)).toBase64();
+  /** As a string. */
+  base64(bytes: Uint8Array): void {
+    const text = bytes.toBase64();
     this.reserve(text.length + 2);
     this.buffer[this.length++] = QUOTE;
     this.length += this.buffer.write(text, this.length, "latin1");
@@ -100,10 +100,9 @@ export class JsonSink extends ByteSink {
     this.length += json.length;
   }
 
-  #longString(bytes: Uint8Array, end: number): boolean {
-    const kept = bufferOf(bytes).subarray(0, end);
-    this.text(JSON.stringify(kept.toString()));
-    return isAscii(kept);
+  #longString(bytes: Buffer): boolean {
+    this.text(JSON.stringify(bytes.toString()));
+    return isAscii(bytes);
   }
 
   /** `value` is below a billion. Zeros fill it up to `countMin` digits. */

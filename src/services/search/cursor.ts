@@ -21,27 +21,6 @@ export function cursorOf(
   return `${offsets.join(".") || "0"}~${topicId.slice(0, ID_LENGTH)}`;
 }
 
-/** A cursor that moves record by record, as in a tail. Its text is that of `cursorOf`. */
-export class MovingCursor {
-  readonly #offsets: string[] = [];
-  readonly #ending: string;
-
-  constructor(topicId: string, positions: Iterable<{ readonly partition: number; readonly offset: number }>) {
-    for (const { partition, offset } of positions) this.#offsets[partition] = offset === 0 ? "" : String(offset);
-    this.#ending = `~${topicId.slice(0, ID_LENGTH)}`;
-  }
-
-  movePast({ partition, offset }: { readonly partition: number; readonly offset: number }): void {
-    this.#offsets[partition] = String(offset + 1);
-  }
-
-  /** Only after `movePast`. */
-  get text(): string {
-    const offsets = this.#offsets;
-    return (offsets.length === 1 ? offsets[0] : offsets.join(".")) + this.#ending;
-  }
-}
-
 /** The cursor, moved back to the first of these records in each partition. They are in the order of their offsets. */
 export function rewound(
   cursor: string,

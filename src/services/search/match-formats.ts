@@ -1,7 +1,7 @@
 /** What a search makes of a record that matches: a line of JSON, or for a copy its bytes. */
 import type { ConsumerRecord } from "../../client/requests/fetched-records.ts";
 import type { Decoder } from "./decode/decoder.ts";
-import { RecordLines, withTransaction } from "./record-line.ts";
+import { RecordLines, spansOf, withTransaction } from "./record-line.ts";
 import type { ScanQuery, TransactionState } from "./types.ts";
 
 /** `length` counts toward the limits on the bytes of matches. */
@@ -23,7 +23,10 @@ export type MatchFormat<Line extends Sized> = (
 
 export const asJson: MatchFormat<string> = (topic, { format, truncate }, decoder) => {
   const lines = new RecordLines({ topic, format, truncate });
-  return { render: (record) => lines.text(record, decoder.annotate(record, truncate)), withState: withTransaction };
+  return {
+    render: (record) => lines.text(spansOf(record), decoder.annotate(record, truncate)),
+    withState: withTransaction,
+  };
 };
 
 export interface CopiedRecord extends Sized, Omit<ConsumerRecord, "timestamp" | "timestampType"> {

@@ -3,7 +3,8 @@
  * keep their bytes, so that it can be produced again.
  */
 import { isUtf8 } from "node:buffer";
-import type { ConsumerRecord } from "../../client/requests/fetched-records.ts";
+import type { RecordCursor } from "../../../protocol/records/cursor.ts";
+import { type ConsumerRecord, noHeaders } from "../../client/requests/fetched-records.ts";
 import { JsonSink, Literal } from "../../common/json/sink.ts";
 import type { Annotations, TransactionState } from "./types.ts";
 
@@ -19,6 +20,46 @@ export interface LineOptions {
   /** For the format `json`: whether these bytes, which are UTF-8, may be embedded. */
   readonly isJson?: (bytes: Uint8Array) => boolean;
 }
+
+/** A record whose key and value are places in larger buffers. A view for each would cost as much as its JSON. */
+export interface RecordSpans extends Pick<ConsumerRecord, "partition" | "offset" | "timestamp" | "headers"> {
+  readonly keyIn: Uint8Array;
+  readonly keyAt: number;
+  /** -1 for null, as is `valueLength`. */
+  readonly keyLength: number;
+  readonly valueIn: Uint8Array;
+  readonly valueAt: number;
+  readonly valueLength: number;
+}
+
+const NO_BYTES: Uint8Array = new Uint8Array(0);
+
+export const spansOf = ({ partition, offset, timestamp, headers, key, value }: ConsumerRecord): RecordSpans => ({
+  partition,
+  offset,
+  timestamp,
+  headers,
+  keyIn: key ?? NO_BYTES,
+  keyAt: 0,
+  keyLength: key?.length ?? -1,
+  valueIn: value ?? NO_BYTES,
+  valueAt: 0,
+  valueLength: value?.length ?? -1,
+});
+
+/** Of the record that the cursor is at. */
+export const spansAt = (cursor: RecordCursor, partition: number): RecordSpans => ({
+  partition,
+  offset: cursor.offset,
+  timestamp: cursor.timestamp,
+  headers: cursor.headersCount === 0 ? noHeaders : cursor.headers(),
+  keyIn: cursor.bytes,
+  keyAt: cursor.keyAt,
+  keyLength: cursor.keyLength,
+  valueIn: cursor.bytes,
+  valueAt: cursor.valueAt,
+  valueLength: cursor.valueLength,
+});
 
 /** The member that names a field's encoding, and what follows it. */
 type Endings = Readonly<Record<Encoding, Literal>>;
@@ -68,8 +109,8 @@ export class RecordLines {
     this.#isJson = isJson;
   }
 
-  write(sink: JsonSink, record: ConsumerRecord, annotations: Annotations | null): void {
-    const { key, value, headers } = record;
+  write(sink: JsonSink, record: RecordSpans, annotations: Annotations | null): void {
+    const { keyLength, valueLength, headers } = record;
     this.#isTruncated = false;
     sink.literal(this.#start);
     sink.integer(record.partition);
@@ -78,19 +119,19 @@ export class RecordLines {
     sink.literal(TIMESTAMP);
     sink.integer(record.timestamp);
     sink.literal(KEY);
-    sink.literal(this.#field(sink, key, this.#format, AFTER_KEY));
-    sink.literal(this.#field(sink, value, this.#format, AFTER_VALUE));
+    sink.literal(this.#field(sink, record.keyIn, record.keyAt, keyLength, this.#format, AFTER_KEY));
+    sink.literal(this.#field(sink, record.valueIn, record.valueAt, valueLength, this.#format, AFTER_VALUE));
     if (headers.length > 0) this.#headers(sink, headers);
     sink.literal(KEY_BYTES);
-    writeLength(sink, key);
+    writeLength(sink, keyLength);
     sink.literal(VALUE_BYTES);
-    writeLength(sink, value);
+    writeLength(sink, valueLength);
     sink.literal(this.#isTruncated ? TRUNCATED : WHOLE);
     if (annotations !== null) sink.text(membersOf(annotations));
     sink.byte(CLOSING_BRACE);
   }
 
-  text(record: ConsumerRecord, annotations: Annotations | null): string {
+  text(record: RecordSpans, annotations: Annotations | null): string {
     const sink = scratch;
     sink.length = 0;
     this.write(sink, record, annotations);
@@ -106,48 +147,52 @@ export class RecordLines {
       const start = starts.get(key);
       if (start === undefined) sink.text(headerStart(key));
       else sink.literal(start);
-      sink.literal(this.#field(sink, value, this.#headerFormat, AFTER_HEADER));
+      sink.literal(this.#field(sink, value ?? NO_BYTES, 0, value?.length ?? -1, this.#headerFormat, AFTER_HEADER));
       sink.byte(COMMA);
     }
     sink.length--;
   }
 
   /** Returns the ending for the encoding that it has used. */
-  #field(sink: JsonSink, bytes: Uint8Array | null, format: Encoding, endings: Endings): Literal {
-    if (bytes === null) {
+  #field(sink: JsonSink, all: Uint8Array, at: number, length: number, format: Encoding, endings: Endings): Literal {
+    if (length < 0) {
       sink.literal(NULL);
       return format === "text" ? endings.text : endings[format];
     }
-    if (bytes.length > this.#truncate) return this.#truncatedField(sink, bytes, format, endings);
-    if (format === "json" && isUtf8(bytes) && this.#isJson?.(bytes)) {
-      sink.embedded(bytes);
-      return endings.json;
-    }
+    const end = at + length;
+    if (length > this.#truncate) return this.#truncatedField(sink, all.subarray(at, end), format, endings);
+    if (format === "json" && this.#tryEmbed(sink, all.subarray(at, end))) return endings.json;
     if (format !== "base64") {
       const start = sink.length;
-      if (sink.string(bytes, bytes.length) || isUtf8(bytes)) return endings.text;
+      if (sink.string(all, at, end) || isUtf8(all.subarray(at, end))) return endings.text;
       sink.length = start;
     }
-    sink.base64(bytes, bytes.length);
+    sink.base64(length === all.length ? all : all.subarray(at, end));
     return endings.base64;
+  }
+
+  #tryEmbed(sink: JsonSink, bytes: Uint8Array): boolean {
+    if (!isUtf8(bytes) || !this.#isJson?.(bytes)) return false;
+    sink.embedded(bytes);
+    return true;
   }
 
   #truncatedField(sink: JsonSink, bytes: Uint8Array, format: Encoding, endings: Endings): Literal {
     this.#isTruncated = true;
     if (format !== "base64" && isUtf8(bytes)) {
-      sink.string(bytes, characterStart(bytes, this.#truncate));
+      sink.string(bytes, 0, characterStart(bytes, this.#truncate));
       return endings.text;
     }
-    sink.base64(bytes, this.#truncate);
+    sink.base64(bytes.subarray(0, this.#truncate));
     return endings.base64;
   }
 }
 
 const headerStart = (key: string): string => `{"key":${JSON.stringify(key)},"value":`;
 
-function writeLength(sink: JsonSink, bytes: Uint8Array | null): void {
-  if (bytes === null) sink.literal(NULL);
-  else sink.integer(bytes.length);
+function writeLength(sink: JsonSink, length: number): void {
+  if (length < 0) sink.literal(NULL);
+  else sink.integer(length);
 }
 
 /** Each with a comma before it. */

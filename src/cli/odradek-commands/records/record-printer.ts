@@ -6,7 +6,7 @@ import { JsonSink } from "../../../common/json/sink.ts";
 import { Decoder } from "../../../services/search/decode/decoder.ts";
 import { type SchemaDecoders, SchemaPending } from "../../../services/search/decode/schemas.ts";
 import { RecordSkipped } from "../../../services/search/limits.ts";
-import { RecordLines } from "../../../services/search/record-line.ts";
+import { RecordLines, spansOf } from "../../../services/search/record-line.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { CommandFailed } from "../../frame/tool.ts";
 import type { TopicSchemas } from "../common/topic-registry.ts";
@@ -85,9 +85,10 @@ export class RecordPrinter {
   /** Null unless it has to wait for the text of a schema. */
   #addJson(record: ConsumerRecord): Promise<void> | null {
     const annotations = this.#schemas === null ? null : this.#decoder.annotate(record);
-    if (this.#exported?.hasNew()) return this.#addWithSchemas(this.#exported, this.#lines.text(record, annotations));
-    if (this.#isTerminal) this.#text(this.#lines.text(record, annotations));
-    else this.#lines.write(this.#sink, record, annotations);
+    const spans = spansOf(record);
+    if (this.#exported?.hasNew()) return this.#addWithSchemas(this.#exported, this.#lines.text(spans, annotations));
+    if (this.#isTerminal) this.#text(this.#lines.text(spans, annotations));
+    else this.#lines.write(this.#sink, spans, annotations);
     return null;
   }
 

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { isUtf8 } from "node:buffer";
 import { Prng } from "../../../../base/prng.ts";
-import { RecordLines } from "../../search/record-line.ts";
+import { RecordLines, spansOf } from "../../search/record-line.ts";
 import { isSmall, RecordKeeper } from "./codec.ts";
 
 const characters = [...'ab 1"\\/\n\r\t\b\f\0\x1f\x7f\x80é€\u2028\ufeff😀'];
@@ -24,6 +24,13 @@ function randomRecord(random) {
   const headers = Array.from({ length: pick([0, 0, 1, 3]) }, () => ({ key: text(pick([0, 2, 120])), value: field() }));
   const place = { partition: random.below(2_000), offset: pick(numbers), timestamp: pick(numbers) };
   return { ...place, key: field(), value: field(), headers };
+}
+
+/** As in a batch, among bytes that are no UTF-8. */
+function inOneBuffer(record) {
+  const [key, value, gap] = [record.key ?? Buffer.of(), record.value ?? Buffer.of(), Buffer.of(0x80)];
+  const bytes = Buffer.concat([gap, key, gap, value, gap]);
+  return { ...spansOf(record), keyIn: bytes, keyAt: 1, valueIn: bytes, valueAt: key.length + 2 };
 }
 
 function isJson(text) {
@@ -72,17 +79,18 @@ test("a record's line is what JSON.stringify prints, whether it is written at on
     const annotations = pick([null, {}, { valueDecoded: { format: "avro", text: '"é"' }, transaction: "open" }]);
     const records = Array.from({ length: 8 }, () => randomRecord(random));
     const keeper = new RecordKeeper(query, { tryAdd: () => true });
-    const kept = records.map((record) => keeper.keep(record, null, annotations));
+    const kept = records.map((record) => keeper.keep(inOneBuffer(record), null, annotations));
     for (const record of kept) if (!isSmall(record) || random.below(2) === 0) keeper.detach(record);
     for (const { content } of kept) forms.add(content === null ? "view" : typeof content);
-    const page = [...keeper.json(kept, (_, index) => `${index}:`)].join("");
+    const pieces = keeper.json(kept, (sink, _, index) => sink.text(`${index}:`));
+    const page = Buffer.concat(Array.from(pieces, (piece) => Buffer.from(piece))).toString();
     const expected = records.map((record, index) => `${index}:${plainLine(record, query, annotations)}`);
     expect(page, `seed ${seed}`).toBe(expected.join(""));
 
     const options = { ...query, topic: "orders", format: query.format === "json" ? "text" : query.format };
     const lines = new RecordLines(options);
     for (const record of records)
-      expect(lines.text(record, annotations), `seed ${seed}`).toBe(plainLine(record, options, annotations));
+      expect(lines.text(spansOf(record), annotations), `seed ${seed}`).toBe(plainLine(record, options, annotations));
   }
   expect([...forms].sort()).toEqual(["object", "string", "view"]);
 });

@@ -6,13 +6,12 @@
 import { isUtf8 } from "node:buffer";
 import { free } from "../../../../base/free-buffer.ts";
 import { atOnce, type Steps } from "../../../../base/slices.ts";
-import type { ConsumerRecord } from "../../../client/requests/fetched-records.ts";
 import { limits } from "../../../common/http/limits.ts";
 import type { Reservation } from "../../../common/http/memory.ts";
 import type { Pieces } from "../../../common/http/response.ts";
 import { JsonReader } from "../../../common/json/reader.ts";
 import { JsonSink } from "../../../common/json/sink.ts";
-import { characterStart, membersOf, RecordLines } from "../../search/record-line.ts";
+import { characterStart, membersOf, RecordLines, type RecordSpans } from "../../search/record-line.ts";
 import type { Annotations } from "../../search/types.ts";
 import type { RecordFormat, RecordsQuery } from "../api-types.ts";
 
@@ -40,8 +39,8 @@ export interface KeptRecord {
   /** What it counts toward the budget. */
   memoryBytes: number;
   annotations: Annotations | null;
-  /** Its views keep a whole fetch response or decompressed batch in memory. Null once it is detached. */
-  fetched: ConsumerRecord | null;
+  /** It keeps a whole fetch response or decompressed batch in memory. Null once it is detached. */
+  fetched: RecordSpans | null;
   /** Once it is detached: its line without the annotations, or its bytes. */
   content: string | Fields | null;
 }
@@ -56,17 +55,19 @@ const LINE_OVERHEAD_BYTES = 150;
 /** Rendered as one piece, which escapes make up to six times as long. A multiple of 3, for base64. */
 const PIECE_BYTES = 8_190;
 
-export function sizeOf({ key, value, headers }: ConsumerRecord, fieldBytesMax = Infinity): number {
-  let total = fieldSize(key, fieldBytesMax) + fieldSize(value, fieldBytesMax);
-  for (const header of headers)
-    total += HEADER_OVERHEAD_BYTES + Buffer.byteLength(header.key) + fieldSize(header.value, fieldBytesMax);
+export function sizeOf({ keyLength, valueLength, headers }: RecordSpans, fieldBytesMax = Infinity): number {
+  let total = fieldSize(keyLength, fieldBytesMax) + fieldSize(valueLength, fieldBytesMax);
+  for (const { key, value } of headers)
+    total += HEADER_OVERHEAD_BYTES + Buffer.byteLength(key) + fieldSize(value?.length ?? 0, fieldBytesMax);
   return total;
 }
 
-const fieldSize = (bytes: Uint8Array | null, bytesMax: number): number =>
-  bytes === null ? 0 : Math.min(bytes.length, bytesMax);
+const fieldSize = (length: number, bytesMax: number): number => (length > bytesMax ? bytesMax : Math.max(0, length));
 
 export const isSmall = ({ size }: KeptRecord): boolean => size <= PIECE_BYTES;
+
+/** Writes what stands before a record. */
+export type Separator = (sink: JsonSink, record: KeptRecord, index: number) => void;
 
 /** It is empty whenever rendering is suspended, so all requests share it. */
 const sink = new JsonSink();
@@ -84,7 +85,7 @@ export class RecordKeeper {
   }
 
   /** Null if the budget has no room for it. */
-  keep(fetched: ConsumerRecord, producerId: number | null, annotations: Annotations | null): KeptRecord | null {
+  keep(fetched: RecordSpans, producerId: number | null, annotations: Annotations | null): KeptRecord | null {
     const { partition, offset, timestamp, headers } = fetched;
     const decodedSize = (annotations?.keyDecoded?.text.length ?? 0) + (annotations?.valueDecoded?.text.length ?? 0);
     const size = sizeOf(fetched, this.#query.truncate) + decodedSize;
@@ -95,34 +96,35 @@ export class RecordKeeper {
 
   /** Gives the record content of its own. */
   detach(record: KeptRecord): void {
-    const fetched = record.fetched as ConsumerRecord;
+    const fetched = record.fetched as RecordSpans;
     record.fetched = null;
     record.content = this.#lineOf(record, fetched) ?? fieldsOf(fetched, this.#query);
   }
 
-  /** Each record as a `StoredRecord` on one line, with the text of `before` in front of it. */
-  *json(records: readonly KeptRecord[], before: (record: KeptRecord, index: number) => string): Pieces {
+  /** Each record as a `StoredRecord` on one line. */
+  *json(records: readonly KeptRecord[], before: Separator): Pieces {
     for (let index = 0; index < records.length;) {
       index = this.#writeSmall(records, index, before);
       const large = records[index];
       if (large === undefined || !isInPieces(large)) {
-        yield sink.takeText();
+        yield sink.take();
         continue;
       }
-      yield sink.takeText() + before(large, index++);
+      before(sink, large, index++);
+      yield sink.take();
       yield* largeRecordJson(large, large.content as Fields, this.#query.format);
     }
   }
 
   /** Fills the sink with a piece. Returns where to go on. */
-  #writeSmall(records: readonly KeptRecord[], start: number, before: (record: KeptRecord, index: number) => string) {
+  #writeSmall(records: readonly KeptRecord[], start: number, before: Separator): number {
     let index = start;
     for (sink.length = 0; index < records.length && sink.length < PIECE_BYTES; index++) {
       const record = records[index] as KeptRecord;
       if (isInPieces(record)) break;
       const { fetched, annotations } = record;
       const line = record.content as string;
-      sink.text(before(record, index));
+      before(sink, record, index);
       if (fetched !== null) this.#lines.write(sink, fetched, annotations);
       else sink.text(annotations === null ? line : `${line.slice(0, -1)}${membersOf(annotations)}}`);
     }
@@ -130,7 +132,7 @@ export class RecordKeeper {
   }
 
   /** Null if the record is large, or its line would take much more memory than its bytes. */
-  #lineOf(record: KeptRecord, fetched: ConsumerRecord): string | null {
+  #lineOf(record: KeptRecord, fetched: RecordSpans): string | null {
     if (!isSmall(record)) return null;
     const line = this.#lines.text(fetched, null);
     // A string takes two bytes for each character unless all are Latin-1.
@@ -145,7 +147,7 @@ const isInPieces = ({ content }: KeptRecord): boolean => content !== null && typ
 
 const bufferOf = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
-function fieldsOf(record: ConsumerRecord, { format, truncate = Infinity }: RecordsQuery): Fields {
+function fieldsOf(record: RecordSpans, { format, truncate = Infinity }: RecordsQuery): Fields {
   const field = (bytes: Uint8Array | null): Field | null => {
     if (bytes === null) return null;
     const isText = format !== "base64" && isUtf8(bytes);
@@ -153,7 +155,12 @@ function fieldsOf(record: ConsumerRecord, { format, truncate = Infinity }: Recor
     return { bytes: Buffer.from(bytes.subarray(0, end)), originalSize: bytes.length, isText };
   };
   const headers = record.headers.map(({ key, value }) => ({ key, value: field(value) }));
-  return { key: field(record.key), value: field(record.value), headers };
+  const { keyIn, keyAt, keyLength, valueIn, valueAt, valueLength } = record;
+  return {
+    key: keyLength < 0 ? null : field(keyIn.subarray(keyAt, keyAt + keyLength)),
+    value: valueLength < 0 ? null : field(valueIn.subarray(valueAt, valueAt + valueLength)),
+    headers,
+  };
 }
 
 export function freeRecord({ content }: KeptRecord): void {
@@ -224,7 +231,7 @@ function* stringJson(bytes: Buffer, isText: boolean): Pieces {
   yield '"';
 }
 
-function* textPieces(bytes: Buffer): Pieces {
+function* textPieces(bytes: Buffer): Generator<string> {
   for (let at = 0; at < bytes.length;) {
     const end = characterStart(bytes, at + PIECE_BYTES);
     yield bytes.toString("utf8", at, end);

@@ -7,15 +7,22 @@ import { OutOfMemory } from "../../../common/http/memory.ts";
 import { type Pieces, sendPieces } from "../../../common/http/response.ts";
 import type { RecordsQuery } from "../api-types.ts";
 import type { Session } from "../kafka/session.ts";
+import type { OpenBatches } from "./open-batches.ts";
 import { readRecords } from "./read.ts";
 import { Scanner } from "./scanner.ts";
 
 const BACKOFF_MS_MIN = 25;
 const BACKOFF_MS_MAX = 1_000;
 
+/** Of a gateway. */
+export interface PageResources {
+  readonly reads: FairQueue;
+  readonly openBatches: OpenBatches;
+}
+
 /** @throws KafkaError */
 export async function sendPage(
-  reads: FairQueue,
+  { reads, openBatches }: PageResources,
   session: Session,
   topic: string,
   query: RecordsQuery,
@@ -26,7 +33,7 @@ export async function sendPage(
   const deadlineMs = clock.ticksMs() + limits.waitMs;
   const requestBytes = work.memory.bytes;
   for (let attempt = 0; ; attempt++) {
-    const scanner = new Scanner(session, work, query);
+    const scanner = new Scanner(session, work, query, openBatches);
     const backoffMs = exponentialBackoffMs(BACKOFF_MS_MIN, attempt, BACKOFF_MS_MAX);
     const turn = { clock, signal: work.signal, waitMs: Math.max(0, deadlineMs - clock.ticksMs()) };
     const read = (): Promise<Pieces> => readRecords(scanner, topic);

@@ -5,7 +5,7 @@ import { limits } from "../../../common/http/limits.ts";
 import type { Pieces } from "../../../common/http/response.ts";
 import { cursorOf } from "../../search/cursor.ts";
 import type { Records } from "../api-types.ts";
-import type { KeptRecord } from "./codec.ts";
+import type { KeptRecord, Separator } from "./codec.ts";
 import { byTime, type Range, type RoundOptions, rewind, type Scanner } from "./scanner.ts";
 
 interface Found {
@@ -18,6 +18,8 @@ const FIRST_WINDOW = 8;
 const FETCH_BYTES = 4 << 20;
 /** For each record of a page. A partition gets a quarter of a fetch, so this expects records of 256 bytes. */
 const EXPECTED_FETCH_BYTES = 1 << 10;
+
+const COMMA = 0x2c;
 
 /** Returns `Records` as JSON. @throws KafkaError */
 export async function readRecords(scanner: Scanner, topic: string): Promise<Pieces> {
@@ -41,9 +43,13 @@ export async function readRecords(scanner: Scanner, topic: string): Promise<Piec
   return pageJson(scanner, records, rest);
 }
 
+const withCommas: Separator = (sink, _, index) => {
+  if (index > 0) sink.byte(COMMA);
+};
+
 function* pageJson({ keeper }: Scanner, records: readonly KeptRecord[], rest: Omit<Records, "records">): Pieces {
   yield '{"records":[';
-  yield* keeper.json(records, (_, index) => (index === 0 ? "" : ","));
+  yield* keeper.json(records, withCommas);
   yield `],${JSON.stringify(rest).slice(1)}`;
 }
 

@@ -15,7 +15,9 @@ import { END, offsetsOf } from "../../search/cursor.ts";
 import { SchemaPending } from "../../search/decode/schemas.ts";
 import { hasFilters } from "../../search/has-filters.ts";
 import { RecordSkipped } from "../../search/limits.ts";
+import { type RecordSpans, spansAt, spansOf } from "../../search/record-line.ts";
 import { transactionStates } from "../../search/transactions.ts";
+import type { Annotations } from "../../search/types.ts";
 import type { DeletedRecords, RecordsQuery, TopicPartition } from "../api-types.ts";
 import {
   describeTopic,
@@ -30,6 +32,7 @@ import {
 } from "../kafka/partitions.ts";
 import type { Session } from "../kafka/session.ts";
 import { freeRecord, isSmall, type KeptRecord, RecordKeeper, sizeOf } from "./codec.ts";
+import type { OpenBatches } from "./open-batches.ts";
 import type { RecordTests } from "./record-tests.ts";
 
 /** What is left to read of a partition: from `offset` to before `end`. */
@@ -63,6 +66,20 @@ interface DecodeOptions extends Required<Pick<RoundOptions, "countMax" | "keptMa
   readonly memoryMax: number;
 }
 
+/** One partition of a round. */
+interface Part {
+  readonly fetched: FetchedRecords;
+  readonly range: Range;
+  readonly producerOf: (offset: number) => number | null;
+}
+
+interface Decoding {
+  readonly mayHold: boolean;
+  readonly matches: KeptRecord[];
+  /** The batches that matches lie in. */
+  readonly decompressed: Uint8Array[];
+}
+
 /** Decoded in one round, so in one step at most. */
 const ROUND_RECORDS = 10_000;
 const ROUND_BYTES = 8 << 20;
@@ -88,14 +105,17 @@ export class Scanner {
   #fixedBytes = 0;
   /** The records that have buffers to free. */
   #held: KeptRecord[] = [];
-  /** The fetch responses that records are views of. */
+  /** The fetch responses and decompressed batches that records lie in. */
   #responses: Uint8Array[] = [];
   #tests: RecordTests | null = null;
   /** A schema that the next record needs. */
   #loading: Promise<void> | null = null;
   readonly #isCommitted: boolean;
+  readonly #openBatches: OpenBatches | null;
+  /** A held fetch that a round has ended in, if it was that round's only one. */
+  #unfinished: { readonly key: string; readonly fetched: FetchedRecords } | null = null;
 
-  constructor(session: Session, work: RequestWork, query: RecordsQuery) {
+  constructor(session: Session, work: RequestWork, query: RecordsQuery, openBatches: OpenBatches | null = null) {
     const starts = (["from", "offset", "timestamp"] as const).filter((name) => query[name] !== undefined);
     if (starts.length > 1) throw badRequest(`${starts.join(" and ")} exclude each other.`);
     this.session = session;
@@ -103,6 +123,8 @@ export class Scanner {
     this.query = query;
     this.keeper = new RecordKeeper(query, work.memory);
     this.#isCommitted = query.isolation !== "read_uncommitted";
+    // A mask may change between two pages.
+    this.#openBatches = session.isMasked ? null : openBatches;
   }
 
   get hasFilter(): boolean {
@@ -165,8 +187,24 @@ export class Scanner {
     const wanted = new Set(this.#held.length === 0 ? [] : records);
     for (const record of this.#held) if (!wanted.has(record)) freeRecord(record);
     this.#held = this.#held.filter((record) => wanted.has(record));
-    if (records.length === 0) this.#responses.splice(0).forEach(free);
+    if (records.length === 0) this.#freeResponses();
     this.work.memory.set(this.#fixedBytes + memoryOf(records) + lengthOf(this.#responses));
+  }
+
+  #freeResponses(): void {
+    const last = this.#unfinished;
+    this.#unfinished = null;
+    const passedOn = last !== null && this.#openBatches?.add(last.key, last.fetched) ? last.fetched.buffers : [];
+    for (const bytes of this.#responses.splice(0)) {
+      if (!passedOn.some(({ buffer }) => buffer === bytes.buffer)) free(bytes);
+    }
+  }
+
+  /** Another leader may have other records at the offset. */
+  #keyOf({ topic, partition, offset }: Range): string {
+    const { caller, image } = this.session;
+    const epoch = image.topicsByName.get(topic)?.partitions.get(partition)?.leaderEpoch;
+    return `${this.topicId} ${partition} ${epoch} ${offset} ${this.#isCommitted} ${caller.principal}`;
   }
 
   /** Fetches once and advances the ranges. The records count toward the memory budget until `holdOnly`. */
@@ -178,7 +216,12 @@ export class Scanner {
     const first = this.#rounds++ % Math.max(1, unread.length);
     const ordered = [...unread.slice(first), ...unread.slice(0, first)];
     const options = { ...wait, maxBytes: fetchBytes, isCommitted: this.#isCommitted };
-    const results = await fetchRecords(this.session, ordered, options);
+    const [next] = ordered;
+    const resumed = mayHold && next !== undefined ? (this.#openBatches?.take(this.#keyOf(next)) ?? null) : null;
+    const results: Map<string, FetchedRecords | KafkaError> =
+      resumed === null
+        ? await fetchRecords(this.session, ordered, options)
+        : new Map([[partitionName(next as Range), resumed]]);
     let fetchedBytes = 0;
     for (const each of results.values()) fetchedBytes += each instanceof KafkaError ? 0 : each.sizeBytes;
     if (!memory.tryAdd(fetchedBytes)) {
@@ -192,7 +235,7 @@ export class Scanner {
     const loading = this.#loading;
     this.#loading = null;
     await loading;
-    return { ...round, hasMore: round.hasMore || loading !== null };
+    return { ...round, hasMore: round.hasMore || loading !== null || resumed !== null };
   }
 
   /** The ranges have advanced already, so a failure leaves the state unknown. */
@@ -217,8 +260,8 @@ export class Scanner {
   }
 
   /**
-   * Suspends only between partitions, so that at most one decompressed batch is in memory among all requests. A filter
-   * that can be costly ends the round instead, when the time slice is over.
+   * Suspends only between partitions, so that among all requests at most one decompressed batch is outside the
+   * budget. A filter that can be costly ends the round instead, when the time slice is over.
    */
   *#decode(
     ranges: readonly Range[],
@@ -235,7 +278,9 @@ export class Scanner {
       this.#scannedBytes < bytesMax &&
       memory.bytes < memoryMax &&
       this.#loading === null;
-    const matches: KeptRecord[] = [];
+    const round: Decoding = { mayHold, matches: [], decompressed: [] };
+    const { matches } = round;
+    const parts: Part[] = [];
     const responses: Uint8Array[] = [];
     let hasMore = results.size < ranges.length;
     let failure: KafkaError | null = null;
@@ -245,10 +290,10 @@ export class Scanner {
       if (fetched instanceof KafkaError) failure ??= fetched;
       if (fetched === undefined || fetched instanceof KafkaError) continue;
       const { offset } = range;
-      const producerOf = producersOf(fetched);
+      const part = { fetched, range, producerOf: producersOf(fetched) };
       const matchesMax = matches.length + countMax;
       try {
-        while (matches.length < matchesMax && hasRoom() && this.#readOne(fetched, producerOf, range, matches)) {
+        while (matches.length < matchesMax && hasRoom() && this.#readOne(part, round)) {
           if (isCostly && !this.work.slices.hasTime()) break;
         }
       } catch (unread) {
@@ -258,21 +303,29 @@ export class Scanner {
       }
       hasMore ||= range.offset > offset;
       const [response, decompressed] = fetched.buffers;
-      if (decompressed !== undefined) free(decompressed);
+      if (decompressed !== undefined && decompressed.buffer !== round.decompressed.at(-1)?.buffer) free(decompressed);
+      if (fetched.sizeBytes > 0) parts.push(part);
       responses.push(response as Uint8Array);
       results.delete(partitionName(range));
     }
     const records = byTime(matches);
     if (records.length > keptMax) rewind(ranges, records.splice(keptMax));
     const hasViews = records.some(({ fetched }) => fetched !== null);
-    if (mayHold && hasViews && lengthOf(responses) <= 2 * memoryOf(records) && records.every(isSmall)) {
-      this.#responses.push(...responses);
+    const batches = round.decompressed.map(({ buffer }) => new Uint8Array(buffer));
+    const buffers = [...responses, ...batches];
+    const isWorthHolding = memory.hasPlenty || lengthOf(buffers) <= 2 * memoryOf(records);
+    if (mayHold && hasViews && isWorthHolding && records.every(isSmall)) {
+      this.#responses.push(...buffers);
+      const only = parts.length === 1 && failure === null ? parts[0] : undefined;
+      if (only !== undefined && canResume(only, round))
+        this.#unfinished = { key: this.#keyOf(only.range), fetched: only.fetched };
       // The caller takes the fetched bytes out of the reservation again, so this does not grow it.
       memory.set(memory.bytes + lengthOf(responses));
       return { records, hasMore, failure };
     }
     for (let start = 0; start < records.length; yield) start = this.#detachSome(records, start);
-    responses.forEach(free);
+    memory.set(memory.bytes - lengthOf(batches));
+    buffers.forEach(free);
     return { records, hasMore, failure };
   }
 
@@ -294,29 +347,41 @@ export class Scanner {
   }
 
   /** Returns whether there was a record. @throws KafkaError or SchemaPending, with the range before that record */
-  #readOne(
-    fetched: FetchedRecords,
-    producerOf: (offset: number) => number | null,
-    range: Range,
-    matches: KeptRecord[],
-  ): boolean {
-    const record = fetched.read(1)[0];
-    const isInRange = record !== undefined && record.offset < range.end;
+  #readOne(part: Part, round: Decoding): boolean {
+    const { fetched, range } = part;
+    const cursor = this.#tests === null ? fetched.skim() : null;
+    const record = cursor === null ? fetched.read(1)[0] : undefined;
+    const spans = cursor === null ? record && spansOf(record) : spansAt(cursor, range.partition);
+    const isInRange = spans !== undefined && spans.offset < range.end;
     if (isInRange) {
-      if (this.#passes(record)) {
-        const { decode, truncate } = this.query;
+      const { decode, truncate } = this.query;
+      if (record === undefined) this.#keep(spans, null, part, round);
+      else if (this.#passes(record)) {
         const annotations = decode ? (this.#tests as RecordTests).decoder.annotate(record, truncate) : null;
-        const kept = this.keeper.keep(record, producerOf(record.offset), annotations);
-        if (kept === null) throw outOfMemory();
-        // Only the response counts toward the budget, so a decompressed batch cannot wait for the end of the round.
-        if (!fetched.isInResponse) this.#detach(kept);
-        matches.push(kept);
+        this.#keep(spans, annotations, part, round);
       }
       this.scannedRecords++;
-      this.#scannedBytes += sizeOf(record);
+      this.#scannedBytes += sizeOf(spans);
     }
     range.offset = Math.min(range.end, fetched.nextOffset);
     return isInRange;
+  }
+
+  /** @throws TooManyRequests */
+  #keep(spans: RecordSpans, annotations: Annotations | null, { fetched, producerOf }: Part, round: Decoding): void {
+    const kept = this.keeper.keep(spans, producerOf(spans.offset), annotations);
+    if (kept === null) throw outOfMemory();
+    if (!fetched.isInResponse && !this.#holds(fetched.decompressed, round)) this.#detach(kept);
+    round.matches.push(kept);
+  }
+
+  /** Whether the decompressed batch counts toward the budget, so that it can wait for the end of the round. */
+  #holds(batch: Uint8Array | null, { decompressed, mayHold }: Decoding): boolean {
+    if (batch === null || batch === decompressed.at(-1)) return batch !== null;
+    const { memory } = this.work;
+    if (!mayHold || !memory.hasPlenty || !memory.tryAdd(batch.buffer.byteLength)) return false;
+    decompressed.push(batch);
+    return true;
   }
 
   /** @throws KafkaError, SchemaPending */
@@ -330,6 +395,12 @@ export class Scanner {
     }
   }
 }
+
+/** It stands at the range's offset, and none of its buffers has been freed. */
+const canResume = ({ fetched, range }: Part, { decompressed }: Decoding): boolean =>
+  fetched.hasUnread &&
+  fetched.nextOffset === range.offset &&
+  (fetched.isInResponse || (decompressed.length > 0 && fetched.decompressed === decompressed.at(-1)));
 
 const memoryOf = (records: readonly KeptRecord[]): number => records.reduce((sum, each) => sum + each.memoryBytes, 0);
 

@@ -4,15 +4,21 @@ import { errors, KafkaError } from "../../../../protocol/errors.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
 import { bodyOf, statusOf, TooManyRequests, unknownTopic } from "../../../common/http/errors.ts";
 import { type Pieces, write, writePieces } from "../../../common/http/response.ts";
-import { cursorOf, END, MovingCursor } from "../../search/cursor.ts";
+import { Literal } from "../../../common/json/sink.ts";
+import { cursorOf, END } from "../../search/cursor.ts";
 import type { DeletedRecords } from "../api-types.ts";
 import { leaderOf, partitionsOf } from "../kafka/partitions.ts";
-import type { KeptRecord } from "./codec.ts";
+import type { KeptRecord, Separator } from "./codec.ts";
 import type { Range, Scanner } from "./scanner.ts";
 
 export const EVENT_STREAM_TYPE = "text/event-stream; charset=utf-8";
 /** Small, because a tail holds the records of a fetch for as long as its client takes to read them. */
 const FETCH_BYTES = 256 << 10;
+/**
+ * While memory is plentiful, a round takes all of a batch of 1 MB. Otherwise such a batch is fetched and
+ * decompressed again for each part of it.
+ */
+const BATCH_ROUND_BYTES = 4 << 20;
 /** The pause after a fetch that found nothing. */
 const POLL_MS = 100;
 /** The long poll of a tail whose leaders are all this node. */
@@ -20,6 +26,11 @@ const WAIT_MS = 1_000;
 const KEEP_ALIVE_MS = 15_000;
 /** A cursor grows with the partitions. Beyond this many, only the last event of each fetch has an id. */
 const IDS_UP_TO_PARTITIONS = 64;
+
+const ID = new Literal("id: ");
+const DATA = new Literal("data: ");
+const EVENT_END = new Literal("\n\n");
+const DOT = 0x2e;
 
 export interface TailOptions {
   readonly response: ServerResponse;
@@ -98,30 +109,40 @@ export class Tail {
       for (const added of partitionsOf(topic).slice(ranges.length))
         ranges.push({ ...added, start: 0, offset: 0, end: Infinity });
     }
-    const before = new MovingCursor(scanner.topicId, ranges);
+    const offsets: number[] = [];
+    for (const { partition, offset } of ranges) offsets[partition] = offset;
     const isLocal = ranges.every((range) => leaderOf(session, range) === session.services.nodeId);
     const { records, hasMore, failure } = await scanner.round(ranges, {
       countMax: Infinity,
       mayHold: true,
-      bytesMax: FETCH_BYTES,
+      fetchBytes: FETCH_BYTES,
+      bytesMax: scanner.work.memory.hasPlenty ? BATCH_ROUND_BYTES : FETCH_BYTES,
       waitMs: isLocal ? WAIT_MS : 0,
       signal: scanner.work.signal,
     });
     this.#checkSession(); // it may have ended while the fetch waited
-    if (records.length > 0) await writePieces(this.#options.response, scanner.work, this.#events(records, before));
+    if (records.length > 0) await writePieces(this.#options.response, scanner.work, this.#events(records, offsets));
     scanner.holdOnly([]);
     if (failure?.error === "OFFSET_OUT_OF_RANGE") await this.#moveIntoLog();
     else if (failure !== null && !(hasMore && this.#isTemporary(failure))) throw failure;
     return hasMore;
   }
 
-  *#events(records: readonly KeptRecord[], cursor: MovingCursor): Pieces {
+  /** `offsets` are by partition, from before these records. An id is what `cursorOf` gives after its record. */
+  *#events(records: readonly KeptRecord[], offsets: number[]): Pieces {
     this.#sentMs = this.#scanner.session.services.clock.ticksMs();
-    const before = (record: KeptRecord, index: number): string => {
-      cursor.movePast(record);
-      const hasId = this.#ranges.length <= IDS_UP_TO_PARTITIONS || index === records.length - 1;
-      const start = hasId ? `id: ${cursor.text}\ndata: ` : "data: ";
-      return index === 0 ? start : `\n\n${start}`;
+    const afterOffsets = new Literal(`${cursorOf(this.#scanner.topicId, []).slice(1)}\ndata: `);
+    const hasAllIds = this.#ranges.length <= IDS_UP_TO_PARTITIONS;
+    const before: Separator = (sink, record, index) => {
+      offsets[record.partition] = record.offset + 1;
+      if (index > 0) sink.literal(EVENT_END);
+      if (!hasAllIds && index < records.length - 1) return sink.literal(DATA);
+      sink.literal(ID);
+      for (let partition = 0; partition < offsets.length; partition++) {
+        if (partition > 0) sink.byte(DOT);
+        if (offsets[partition]) sink.integer(offsets[partition] as number);
+      }
+      sink.literal(afterOffsets);
     };
     yield* this.#scanner.keeper.json(records, before);
     yield "\n\n";

@@ -14,6 +14,7 @@ import type { Produced, RecordsQuery } from "../api-types.ts";
 import { describeTopic } from "../kafka/partitions.ts";
 import type { Session } from "../kafka/session.ts";
 import { openSchemas } from "../records/decoders.ts";
+import { OpenBatches } from "../records/open-batches.ts";
 import { produceRecords } from "../records/produce.ts";
 import { scanBody } from "../records/produce-body.ts";
 import type { RecordResult } from "../records/produce-results.ts";
@@ -115,8 +116,9 @@ const search = {
   query: { ...selection, direction: oneOf("forward", "backward"), limit: integer(1), format: oneOf("text", "base64") },
 };
 
-export const records: Resource = async (app) => {
+export const records: Resource = async (app, { services }) => {
   const reads = new FairQueue({ places: limits.reads, sparePlaces: SPARE_PLACES, what: "concurrent reads" });
+  const pages = { reads, openBatches: new OpenBatches(services.clock) };
   const tails = new Capacity(limits.tails, "live tails");
   const searches = new FairQueue({
     places: SEARCHES_MAX,
@@ -146,7 +148,7 @@ export const records: Resource = async (app) => {
   route(app, `GET ${RECORDS_PATH}`, read, async ({ name, query, request, reply }) => {
     const session = await readerOf(request, name);
     if (isTail(request)) return tails.during(() => tail(session, name, query, request, reply));
-    return sendPage(reads, session, name, query, reply);
+    return sendPage(pages, session, name, query, reply);
   });
 
   route(app, "GET /api/v1/topics/:topic/search", search, async ({ name, query, request, reply }) => {

@@ -272,7 +272,7 @@ export class ConsumerRead {
 
   #addField(json: JsonSink, field: Field): void {
     if (field === null) json.literal(NULL);
-    else if (this.#format.toJson === null) json.base64(field, field.length);
+    else if (this.#format.toJson === null) json.base64(field);
     else json.bytes(field);
   }
 }
