@@ -4,7 +4,7 @@ import { type ChunkSource, chunkColumns } from "../change-capture/incremental-sn
 import type { Row, TableEvents } from "../change-capture/tables.ts";
 import { isLockTimeout, isReadOnly, isTransient, quoteName, quoteTable, quoteText } from "../mysql/connection.ts";
 import { capturedTables } from "./catalog.ts";
-import { isUnknown, refusalOfTable, withColumnNames } from "./column-lineage.ts";
+import { tableCheck, withColumnNames } from "./column-lineage.ts";
 import { parseOffset } from "./offset.ts";
 import type { SchemaHistory } from "./schema/history.ts";
 import { limitLockWaits, type Session } from "./session.ts";
@@ -87,8 +87,7 @@ export function chunkSource(session: Session, history: SchemaHistory): ChunkSour
     async describe(name) {
       const table = filter.captures(name) ? await loadTable(session, connection, history, name) : null;
       if (table === null) return null;
-      const isNew = isUnknown(session.events.hooks.hidden, history, name);
-      const refusal = await refusalOfTable(session, withColumnNames(name, table.columns), isNew);
+      const refusal = await tableCheck(session, history, name)(withColumnNames(name, table.columns));
       const events = refusal === null ? session.tableEvents(table) : refusing(session.tableEvents(table), refusal);
       described.set(events, table);
       return events;

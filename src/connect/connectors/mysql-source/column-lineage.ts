@@ -10,6 +10,7 @@ import type { SchemaHistory } from "./schema/history.ts";
 import type { Session } from "./session.ts";
 import type { Clause } from "./sql/clauses.ts";
 import type { SchemaChange } from "./sql/statements.ts";
+import { isSameName } from "./table.ts";
 import { CHECKED_TABLES, refusalOf } from "./unread-migrations.ts";
 
 /** The binlog has the period of MariaDB's system-versioned tables, but the catalog and the statements need not. */
@@ -74,17 +75,32 @@ const tableMadeBy = (change: SchemaChange): TableName[] =>
   change.kind === "rename" ? [change.to] : change.kind === "create" ? [change.table] : [];
 
 /** Whether no statement that the source has read has made the table. False if the history lists no tables yet. */
-export const isUnknown = (hidden: HiddenColumns, history: SchemaHistory, table: TableName): boolean =>
-  hidden.hasRules && history.isPrepared && history.get(table) === undefined && hidden.lastSeen(table) === undefined;
+const isUnknown = (hidden: HiddenColumns, history: SchemaHistory, table: TableName): boolean =>
+  history.isPrepared && history.get(table) === undefined && hidden.lastSeen(table) === undefined;
 
-/** For a table of the stream or of a chunk. Null if its records may be sent. */
-export async function refusalOfTable(session: Session, table: MatchedTable, isNew: boolean): Promise<Error | null> {
-  const { hidden } = session.events.hooks;
-  if (!hidden.hasRules) return null;
-  const existing = isNew ? new Set((await capturedTables(session.connection, session.filter)).map(idOf)) : null;
-  const gone = existing === null ? [] : hidden.matched.filter((each) => !existing.has(idOf(each)));
-  return refusalOf(hidden, [{ table, isNew }], gone, session.config[CHECKED_TABLES]);
+/**
+ * For a table of the stream or of a chunk. Call it before the history takes a table's definition from the catalog. The
+ * result takes the table's columns, and returns null if its records may be sent.
+ */
+export function tableCheck(
+  { connection, config, events, filter }: Session,
+  history: SchemaHistory,
+  name: TableName,
+): (table: MatchedTable) => Promise<Error | null> {
+  const { hidden } = events.hooks;
+  const [wasUnknown, followed] = [isUnknown(hidden, history, name), history.get(name)];
+  return async (table) => {
+    if (hidden.matched.length === 0) return null;
+    // With other columns than the statements have given it, it may be another table that has taken the name.
+    const isNew = wasUnknown || (followed ? !hasSameColumns(withColumnNames(name, followed.columns), table) : false);
+    const existing = isNew ? new Set((await capturedTables(connection, filter)).map(idOf)) : null;
+    const gone = existing === null ? [] : hidden.matched.filter((each) => !existing.has(idOf(each)));
+    return refusalOf(hidden, [{ table, isNew }], gone, config[CHECKED_TABLES]);
+  };
 }
+
+const hasSameColumns = (a: MatchedTable, b: MatchedTable): boolean =>
+  a.columns.length === b.columns.length && a.columns.every((column, at) => isSameName(column, b.columns[at] ?? ""));
 
 /** Takes the changes of all tables, because a rename can bring one that is not captured into the captured ones. */
 export function followColumns(hidden: HiddenColumns, changes: readonly SchemaChange[]): void {

@@ -10,7 +10,7 @@ import { comparePlaces, type Place } from "./binlog/events.ts";
 import { compileRows, type DecodedCharset, type RowLayout } from "./binlog/rows.ts";
 import { type MappedColumn, readTableMap, readTableName, type TableMap, Type } from "./binlog/table-map.ts";
 import { loadDefinition } from "./catalog.ts";
-import { isUnknown, refusalOfTable, withColumnNames } from "./column-lineage.ts";
+import { tableCheck, withColumnNames } from "./column-lineage.ts";
 import { type ChangedKeys, keyComparer } from "./parent-keys.ts";
 import { type SchemaHistory, UnknownDefinitionError } from "./schema/history.ts";
 import type { Session } from "./session.ts";
@@ -189,7 +189,7 @@ export class StreamedTables {
     const { server, config } = this.#session;
     await this.#checkTopic(name);
     const { hidden } = this.#session.events.hooks;
-    const isNew = isUnknown(hidden, this.#history, name);
+    const refusalOf = tableCheck(this.#session, this.#history, name);
     const isFull = map.columns[0]?.name !== undefined;
     if (isFull) this.#history.onFullTableMap();
     const { columns: mapped, definition } = isFull
@@ -204,7 +204,7 @@ export class StreamedTables {
       .map((logged) => completed(logged, defined(logged.name)));
     const keyColumns = isFull ? keyOfFullMap(map, definition, columns) : keyOf(definition as Definition, columns);
     const [seen, table] = [withColumnNames(name, columns), qualifiedName(name)];
-    const refusal = await refusalOfTable(this.#session, seen, isNew);
+    const refusal = await refusalOf(seen);
     if (refusal !== null) throw refusal;
     hidden.see(seen);
     const events = this.#watched({ ...name, columns, keyColumns });

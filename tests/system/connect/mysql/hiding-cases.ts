@@ -67,11 +67,15 @@ export function hidingTests(flavor: string, database): void {
     expect(await refusalOf(start())).toContain("odradek.checked.tables=");
   });
 
-  test("the stream and a reading are refused after a rename outside the binlog", async () => {
-    const [db, start] = await migrated(unlogged("RENAME TABLE x TO y"));
-    expect(await refusalOf(start({ [`${REREAD_REQUEST}db.${db.name}.y`]: "1" }))).toContain(`${db.name}.y may have`);
-    await db.query("UPDATE y SET note = 'later'");
-    expect(await refusalOf(start())).toContain(`${db.name}.y may have`);
+  test.each([
+    ["a new name", "RENAME TABLE x TO y", "y"],
+    ["the name of another table", "RENAME TABLE x TO y, t TO x, y TO t", "t"],
+  ])("the stream and a reading are refused after a rename to %s outside the binlog", async (_, migration, table) => {
+    const [db, start] = await migrated(unlogged(migration));
+    const name = `${db.name}.${table}`;
+    expect(await refusalOf(start({ [`${REREAD_REQUEST}db.${name}`]: "1" }))).toContain(`${name} may have`);
+    await db.query(`UPDATE ${table} SET note = 'later'`);
+    expect(await refusalOf(start())).toContain(`${name} may have`);
   });
 
   test("a refusal ends when the rules have the new names, or when the table is checked", async () => {
