@@ -21,6 +21,8 @@ function dataIn(directory, host) {
 }
 
 const LOCAL = ["localhost:9092", "/shop/data"];
+const BESIDE = ["localhost:9092", "/shop/odradek-data"];
+const filesAt = (...paths) => paths.map((path) => [`/shop/${path}`, bytes("x")]);
 const AS_APACHE = [":9092", "/tmp/kafka-logs"];
 
 test.each([
@@ -44,9 +46,25 @@ test.each([
   ["num.partitions=3", { files: dataIn("/shop/data", "kafka1") }, [":9092", "/shop/data"]],
   ["num.partitions=3", { from: "/home", files: dataIn("/shop/data", "localhost") }, LOCAL],
   ["num.partitions=3", { from: "/home" }, ["localhost:9092", "/home/data"]],
+  ["num.partitions=3", { files: filesAt("data/products.csv", "data/2026-01/sales.csv") }, BESIDE],
+  ["num.partitions=3", { files: filesAt("data/.gitkeep") }, LOCAL],
+  ["num.partitions=3", { files: [...filesAt("data/notes.txt"), ...dataIn("/shop/data", "localhost")] }, LOCAL],
+  // The node refuses these two, and names the cause.
+  ["num.partitions=3", { files: filesAt("data/orders-0/00000000000000000000.log") }, LOCAL],
+  ["num.partitions=3", { files: filesAt("data/node-1/meta.properties") }, LOCAL],
+  ["num.partitions=3", { files: dataIn("/shop/odradek-data", "localhost") }, BESIDE],
+  ["num.partitions=3", { from: "/home", files: dataIn("/shop/odradek-data", "localhost") }, BESIDE],
 ])("a file with only %s, case %#", (text, { files = [], isContainer = false, from = "/shop" }, expected) => {
   const host = settingsHost(MemoryDisk.holding([["/shop/server.properties", bytes(text)], ...files]), from, {});
   const config = loadSettings({ file: readConfigFile("/shop/server.properties", host), isContainer }, host);
   const [listener] = config.brokerListeners;
   expect([`${listener.host}:${listener.port}`, ...config.logDirs]).toEqual(expected);
+});
+
+test.each([
+  [[], "/shop/odradek-data"],
+  [[["log.dir", "/d"]], "/d"],
+])("without a file, and with a project's own data folder, the overrides %j give %s", (overrides, expected) => {
+  const host = settingsHost(MemoryDisk.holding(filesAt("data/products.csv")), "/shop", {});
+  expect(loadSettings({ file: null, overrides }, host).logDirs).toEqual([expected]);
 });

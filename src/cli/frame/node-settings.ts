@@ -12,7 +12,7 @@ import { parseProperties } from "../../common/files/properties.ts";
 import { type PropertiesFile, withLine } from "../../common/files/properties-file.ts";
 import { environment as processEnvironment, readStream } from "../../common/runtime/process-inputs.ts";
 import { sentenceOf } from "./failure.ts";
-import { localDefaults } from "./local-defaults.ts";
+import { directoryWithoutFile, localDefaults } from "./local-defaults.ts";
 
 const FILE_BYTES_MAX = 1 << 20;
 
@@ -86,11 +86,13 @@ export function loadSettings(source: SettingsSource, host: SettingsHost): Static
   const { disk, workingDirectory } = host;
   const lines = new Map(file?.lines);
   for (const [name] of overrides) lines.delete(name);
+  const isPlainStart = file === null && source.isContainer !== true;
+  const directory = isPlainStart ? directoryWithoutFile(disk, overrides, workingDirectory) : [];
   return inFile(file?.path, lines, () => {
     const parse = (defaults: readonly Setting[]): StaticConfig =>
       parseStatic({
         file: file && new Map([...defaults, ...file.settings]),
-        overrides,
+        overrides: [...directory, ...overrides],
         workingDirectory,
         sources: host,
         storedNodeId: (directories) => storedNodeId(disk, directories),

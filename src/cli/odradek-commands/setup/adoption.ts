@@ -11,6 +11,7 @@ import { hasTieredTopics, isStateTopic } from "../../../broker/metadata/state-to
 import { TIERED_HINT } from "../../../services/trust/admission.ts";
 import { readIfPresent, syncPath } from "../../../services/trust/files.ts";
 import type { ToolContext } from "../../frame/context.ts";
+import { SECOND_DIRECTORY } from "../../frame/local-defaults.ts";
 import { CommandFailed } from "../../frame/tool.ts";
 import { readingFiles } from "../controllers/node-files.ts";
 import { dataIn } from "./checks.ts";
@@ -23,9 +24,12 @@ export interface EarlierNode {
   readonly topics: number;
 }
 
+const directoryOfStart = (context: ToolContext): string =>
+  context.path(existsSync(context.path(SECOND_DIRECTORY)) ? SECOND_DIRECTORY : "data");
+
 /** Where earlier data would be: in the data directory, or in ./data while that one is empty. */
 export function earlierDirectory(context: ToolContext, { dataDir }: NodeLayout): string {
-  const ofStart = context.path("data");
+  const ofStart = directoryOfStart(context);
   const isAnotherNode = context.given.includes("data-dir") && existsSync(`${ofStart}/${CONFIG_POINTER_FILE}`);
   if (isAnotherNode || !existsSync(`${ofStart}/${META_PROPERTIES_FILE}`)) return dataDir;
   if (ofStart === dataDir || dataIn(context, dataDir) === null) return ofStart;
@@ -38,7 +42,8 @@ export function earlierNodeIn(context: ToolContext, layout: NodeLayout, director
   const found = dataIn(context, directory);
   if (found === null) return null;
   const refuse = (reason: string): never => {
-    const remedy = directory === context.path("data") ? "run this in another directory" : "choose another --data-dir";
+    const remedy =
+      directory === directoryOfStart(context) ? "run this in another directory" : "choose another --data-dir";
     throw new CommandFailed(`Cannot adopt ${directory}: ${reason} For a new cluster, ${remedy}.`);
   };
   const owner = readIfPresent(`${directory}/${CONFIG_POINTER_FILE}`)?.trim();
