@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, spyOn, test } from "bun:test";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { StoreError } from "../../../base/object-store.ts";
+import { grantsOf } from "../../../protocol/acl-presets.ts";
 import { operations, patternTypes, permissionTypes, resourceTypes } from "../../../protocol/acls.ts";
 import { RestoreTopics } from "../../../protocol/own/messages/restore-topics.ts";
 import { buildBatch } from "../../../protocol/records/builder.ts";
@@ -649,6 +650,37 @@ test("a broker appends only valid batches, and only to a topic of that restore",
   expect(await valuesOf(client, "guarded")).toEqual(["a", "b"]);
 });
 
+test("a backup says that an application's preset hides the schemas from its user", async () => {
+  await using cluster = await startHttpCluster(1, withUsers(["nightly"]), [], OTHER_ID);
+  const [admin, nightly] = [await cluster.client("admin"), await cluster.client("nightly")];
+  const grant = async (preset) => {
+    for (const { resourceType, resourceName, patternType, operation } of grantsOf(preset)) {
+      const resource = {
+        resourceType: resourceTypes[resourceType],
+        resourceName,
+        patternType: patternTypes[patternType],
+      };
+      const entry = { principal: "User:nightly", host: "*", permissionType: permissionTypes.ALLOW };
+      await createAcls(admin, resource, [{ ...entry, operation: operations[operation] }]);
+    }
+  };
+  let runs = 0;
+  const run = (exclude = null) =>
+    backUp({
+      client: nightly,
+      archive: archiveAt(`hidden-${runs++}`),
+      transfer: quietTransfer(),
+      topics: null,
+      exclude,
+    });
+  await newTopic(admin, "t");
+  await grant("backup");
+  expect((await run()).problems).toEqual([]);
+  await grant("consumer");
+  expect((await run()).problems).toEqual([expect.stringMatching(/^The schemas are missing.*without --prefix/)]);
+  expect((await run(only("_schemas"))).problems).toEqual([]);
+});
+
 test("a principal that may only read gets a backup that says what it lacks, and cannot restore", async () => {
   const cluster = await startHttpCluster(1, withUsers(["reader"]), [], OTHER_ID);
   try {
@@ -670,6 +702,7 @@ test("a principal that may only read gets a backup that says what it lacks, and 
     const { topics, problems } = await backUp(options);
     expect(topics).toMatchObject([{ name: "t", partitions: [{ endOffset: 1 }] }]);
     expect(problems.map((each) => each.split(":")[0])).toEqual([
+      "The schemas are missing",
       "The ACLs are missing",
       "The quotas are missing",
       "The topic policies and masking rules are missing",

@@ -1,6 +1,7 @@
 /** Reads what a backup keeps besides records: topic settings, group offsets, ACLs and quotas. */
 
 import { messageOf } from "../../../../base/message-of.ts";
+import { code } from "../../../../protocol/errors.ts";
 import { configSources } from "../../../client/admin/configs.ts";
 import { committedOffsets, nullIfNoGroup } from "../../../client/admin/groups.ts";
 import type { Client } from "../../../client/client.ts";
@@ -83,6 +84,12 @@ export async function readGroups(
     shareGroups: kept(await readOffsets(client, shared, { onFailure: reportMissing, isForCopy: true })),
     groups: kept(await readOffsets(client, others)),
   };
+}
+
+/** Whether the principal may not describe the topic. The broker does not say whether it exists. */
+export async function isTopicDenied(client: Client, topic: string): Promise<boolean> {
+  const { topics } = await client.retry(() => client.metadata([topic]));
+  return topics[0]?.errorCode === code("TOPIC_AUTHORIZATION_FAILED");
 }
 
 /** A principal that may read only topics and groups still gets a backup of those. */

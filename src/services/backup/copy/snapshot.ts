@@ -22,7 +22,7 @@ import { applicationsAmong } from "../streams-applications.ts";
 import { backUpPolicies } from "../topic-policies.ts";
 import { restoredTimeMs, unfinishedAmong, wholeBackupText } from "../unfinished.ts";
 import { readUsersWithKeys } from "../users.ts";
-import { readAccess, readGroups, readSettings, readTopicSettings } from "./cluster-state.ts";
+import { isTopicDenied, readAccess, readGroups, readSettings, readTopicSettings } from "./cluster-state.ts";
 import { type Cut, readCut } from "./cut.ts";
 
 /** How often the snapshot is read again because topics or partitions were created or deleted meanwhile. */
@@ -144,7 +144,24 @@ async function readExtras(client: Client, { users, hasDynamicSettings }: Extras,
   };
 }
 
-async function readOnce(client: Client, found: ClusterTopics, extras: Extras, problems: string[]): Promise<Snapshot> {
+/** The list of all topics leaves out those that the principal may not describe, without an error. */
+async function reportHiddenSchemas(client: Client, { topics }: ClusterTopics, filter: TopicFilter, problems: string[]) {
+  if (filter.exclude?.matches(SCHEMAS_TOPIC) || topics.some(({ name }) => name === SCHEMAS_TOPIC)) return;
+  if (!(await isTopicDenied(client, SCHEMAS_TOPIC))) return;
+  problems.push(
+    `The schemas are missing: reading them needs Read on ${SCHEMAS_TOPIC}. An application's preset without --prefix ` +
+      "hides that topic and Connect's, even from the preset backup, so give the backup a user of its own. " +
+      `If you need no schemas, add --exclude ${SCHEMAS_TOPIC}.`,
+  );
+}
+
+async function readOnce(
+  client: Client,
+  found: ClusterTopics,
+  options: TopicFilter & Extras,
+  problems: string[],
+): Promise<Snapshot> {
+  await reportHiddenSchemas(client, found, options, problems);
   const settings = await readTopicSettings(
     client,
     found.topics.map(({ name }) => name),
@@ -155,7 +172,7 @@ async function readOnce(client: Client, found: ClusterTopics, extras: Extras, pr
   const topics = selected.filter((topic) => restoredTimeMs(topic.settings) === null);
   if (beingRestored.length > 0) problems.push(`This backup lacks topics, because ${wholeBackupText(beingRestored)}.`);
   const names = topics.map(({ name }) => name);
-  const { leftOut, ...asked } = await readExtras(client, extras, problems);
+  const { leftOut, ...asked } = await readExtras(client, options, problems);
   if (found.withPasswords.length > 0)
     leftOut.push(`the connectors in ${firstNames(found.withPasswords)}, which need --connector-passwords`);
   const state = {

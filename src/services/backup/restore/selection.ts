@@ -1,7 +1,6 @@
 /** Decides which topics a restore writes and under which names, and recognizes those of a run that was interrupted. */
 import { createHash } from "node:crypto";
 import { firstNames } from "../../../../base/text.ts";
-import { code } from "../../../../protocol/errors.ts";
 import { MIRROR_SETTING, MIRROR_STOPPED_SETTING, RESTORE_PREFIX } from "../../../broker/config/rows/own-topic.ts";
 import { topicNameProblem } from "../../../broker/metadata/topic-names.ts";
 import { listTopics } from "../../../client/admin/topics.ts";
@@ -11,7 +10,7 @@ import { SCHEMAS_TOPIC } from "../../registry/records.ts";
 import type { Archive } from "../archive/archive.ts";
 import { type Manifest, timeText } from "../archive/format.ts";
 import { lossesOf, totalLossText } from "../archive/losses.ts";
-import { readSettings } from "../copy/cluster-state.ts";
+import { isTopicDenied, readSettings } from "../copy/cluster-state.ts";
 import { BackupError } from "../errors.ts";
 import { restoredTimeMs, type UnfinishedTopic, unfinishedAmong, wholeBackupText } from "../unfinished.ts";
 import { findPoint, type RestorePoint, topicsAt } from "./plan.ts";
@@ -59,7 +58,7 @@ export async function select(client: Client, archive: Archive, wanted: Wanted): 
   const selectAt = async (point: RestorePoint): Promise<Selection> => {
     const isUnlisted = !existing.has(SCHEMAS_TOPIC) && topicsAt(point).some(({ name }) => name === SCHEMAS_TOPIC);
     // A principal that may not describe `_schemas` cannot restore it either.
-    const isHidden = isUnlisted && (await isDenied(client, SCHEMAS_TOPIC));
+    const isHidden = isUnlisted && (await isTopicDenied(client, SCHEMAS_TOPIC));
     const selection = selectionAt(point, wanted, isHidden ? new Map([...existing, [SCHEMAS_TOPIC, {}]]) : existing);
     const targets = new Set(Array.from(selection.topics.values(), ({ target }) => target));
     const hasOtherTopics = live.some(
@@ -82,11 +81,6 @@ export async function select(client: Client, archive: Archive, wanted: Wanted): 
   const isLast = point.timeMs < (wanted.untilMs ?? Infinity);
   if (point.before !== null && (isLast || topicsAt(point).length === 0)) await checkNotEmptied(archive, point.before);
   return selectAt(point);
-}
-
-async function isDenied(client: Client, topic: string): Promise<boolean> {
-  const { topics } = await client.retry(() => client.metadata([topic]));
-  return topics[0]?.errorCode === code("TOPIC_AUTHORIZATION_FAILED");
 }
 
 /** The last backup of a cluster that has lost everything is not the one that the operator means. @throws BackupError */
