@@ -45,6 +45,8 @@ const RECOVERY_BACKOFF_MS = 500;
 const FETCH_WAIT_MS = 100;
 const ABORT_TIMEOUT_MS = 5_000;
 const MISSING_TOPIC_TIMEOUT_MS = 10_000;
+/** How often global tables look for added partitions, unless `metadata.max.age.ms` is lower. */
+const ADDED_PARTITIONS_INTERVAL_MS = 5_000;
 
 export class Instance {
   readonly failures: Failures;
@@ -258,7 +260,19 @@ export class Instance {
       await client.retry(find, { timeoutMs: MISSING_TOPIC_TIMEOUT_MS });
       this.#followed.push(await this.#waitForRegistry(client, () => Restoration.begin(context, store, null)));
     }
+    if (this.#followed.length > 0) this.#watchGlobals(context).catch((failure) => this.fail(failure));
     await this.#followGlobals(context, () => this.#followed.every(({ isDone }) => isDone), false);
+  }
+
+  /** No group assigns the partitions of a global table, so nothing else would notice a new one. */
+  async #watchGlobals({ client, reader }: RestoreContext): Promise<void> {
+    const topics = this.#followed.map(({ store }) => store.topic);
+    while (!client.isClosed) {
+      await client.sleep(Math.max(100, Math.min(ADDED_PARTITIONS_INTERVAL_MS, reader.metadata.maxAgeMs)));
+      // The fetches report an outage.
+      await reader.metadata.refresh(topics).catch(() => {});
+      if (!client.isClosed) for (const each of this.#followed) each.followAddedPartitions();
+    }
   }
 
   async #followGlobals({ reader }: RestoreContext, isDone: () => boolean, isRunning: boolean): Promise<void> {

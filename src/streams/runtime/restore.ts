@@ -174,6 +174,21 @@ export class Restoration {
     return this.#partitions.reduce((sum, { restored }) => sum + restored, 0);
   }
 
+  /** For a global table: also follows the partitions that the reader's metadata has gained since it began. */
+  followAddedPartitions(): void {
+    const { reader, failures, wake } = this.#context;
+    const { topic, spec } = this.store;
+    const count = reader.metadata.topics.get(topic)?.partitions.length ?? 0;
+    for (let partition = this.#partitions.length; partition < count; partition++) {
+      const input = reader.add({ topic, partition }, 0, "earliest");
+      const loader = new RecordLoader(spec.name, spec, failures, wake);
+      const range = { logStartOffset: 0, startOffset: 0, endOffset: 0 };
+      this.#partitions.push({ input, loader, ...range, restored: 0, isDone: true });
+      this.#offsets[partition] = 0;
+      wake();
+    }
+  }
+
   /** Applies some fetched records. Returns whether it got further. */
   step(): boolean {
     let hasMoved = false;

@@ -191,6 +191,25 @@ test("a running task reads a partition that is added to the smaller of two merge
   await reaches(() => app.values("out"), ["a1", "b1"]);
 });
 
+test("a global table reads a partition that is added while it runs, and goes on there after a restart", async () => {
+  const define = (builder, name) => builder.globalTable(name("names"), { store: "names" });
+  const app = await application(define, { names: 1 }, { "metadata.max.age.ms": 100 });
+  const rowsOf = (instance) => Object.fromEntries(instance.keyValueStore("names").all());
+  await app.seed("names", [{ key: "a", value: "old" }]);
+  const first = await app.start();
+  const request = { topics: [{ name: app.name("names"), count: 3, assignments: null }], timeoutMs: 30_000 };
+  await withAdmin(async (client) => {
+    await client.sendToAny(CreatePartitions, { ...request, validateOnly: false });
+    await until(async () => (await client.metadata([app.name("names")])).topics[0].partitions.length === 3);
+  });
+  await app.seed("names", [{ key: "a", value: "new", partition: 2 }]);
+  await reaches(() => rowsOf(first), { a: "new" });
+  await first.close();
+  app.restores.length = 0;
+  expect(rowsOf(await app.start())).toEqual({ a: "new" });
+  expect(app.restores).toEqual([0, 0, 0]);
+});
+
 test("a record of a global table without a key is counted as dropped", async () => {
   const app = await application((builder, name) => builder.globalTable(name("names")), { names: 1 });
   await app.seed("names", lines("nameless"));
