@@ -16,7 +16,8 @@ const REMEMBERED_KEYS_MAX = 4_096;
 const REMEMBERED_CHARACTERS_MAX = 256;
 
 export class KeyEncoding {
-  readonly #versions: readonly SchemaVersion[];
+  /** In the order in which they are tried. */
+  readonly versions: readonly SchemaVersion[];
   readonly #definitions: readonly JsonValue[] | null;
   readonly #readers: readonly ReaderSchema[];
   readonly #example: JsonValue | undefined;
@@ -39,18 +40,18 @@ export class KeyEncoding {
     const isAlike = ({ schema }: SchemaVersion): boolean => schema.schemaType === first.schema.schemaType;
     const byId = new Map(others.filter(({ id }) => id !== first.id).map((each) => [each.id, each]));
     const sorted = [...byId.values()].sort((a, b) => Number(isAlike(b)) - Number(isAlike(a)) || a.id - b.id);
-    this.#versions = [first, ...sorted];
-    this.#definitions = first.schema.schemaType === "JSON" ? this.#versions.filter(isAlike).map(definitionOf) : null;
+    this.versions = [first, ...sorted];
+    this.#definitions = first.schema.schemaType === "JSON" ? this.versions.filter(isAlike).map(definitionOf) : null;
   }
 
   /** Null if no schema matches. */
   encode(given: JsonValue): Uint8Array | null {
     const key = this.#definitions === null ? given : normalized(given, this.#definitions, this.#example);
-    const first = this.#versions[0] as SchemaVersion;
+    const first = this.versions[0] as SchemaVersion;
     const known = this.#searched.size === 0 ? undefined : this.#searched.get(jsonText(key));
     if (known !== undefined) return known;
     const direct = first.encodeIfValid(key);
-    if (direct !== null && (this.#versions.length === 1 || !rounds(first, direct, key))) return direct;
+    if (direct !== null && (this.versions.length === 1 || !rounds(first, direct, key))) return direct;
     const bytes = this.#search(key) ?? direct;
     const text = jsonText(key);
     if (this.#searched.size >= REMEMBERED_KEYS_MAX) this.#searched.clear();
@@ -60,12 +61,12 @@ export class KeyEncoding {
 
   /** From the first schema that has all fields of the key, back to the first that needs none of those it lacks. */
   #search(key: JsonValue): Uint8Array | null {
-    for (const [index, matching] of this.#versions.entries()) {
+    for (const [index, matching] of this.versions.entries()) {
       let bytes = matching.encodeIfValid(key);
       for (const reader of this.#readers) bytes ??= reader.encodeKey(key, matching);
       if (bytes === null || rounds(matching, bytes, key)) continue;
       let writer = matching;
-      for (const earlier of this.#versions.slice(0, index).reverse()) {
+      for (const earlier of this.versions.slice(0, index).reverse()) {
         const translated = earlier.translate(bytes, writer);
         if (translated !== null) [bytes, writer] = [translated, earlier];
       }

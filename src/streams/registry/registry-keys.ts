@@ -5,6 +5,7 @@ import { Derived } from "./derived.ts";
 import { KeyEncoding, valueKeyEncoder, withLaterFields } from "./key-encoding.ts";
 import { originOf } from "./origins.ts";
 import type { RegistryValues } from "./registry-values.ts";
+import { type KeyEncoder, refusingRenamed } from "./renamed-fields.ts";
 import type { SchemaVersion } from "./schema-version.ts";
 import { includesId, type Output, type TopicSchemas } from "./topic-schemas.ts";
 
@@ -14,7 +15,7 @@ export class RegistryKeys {
   /** By topic that the serde writes. */
   readonly #encoders = new Derived<(key: JsonValue) => Uint8Array | null>();
   /** By topic that the serde reads. */
-  readonly #stableEncodings = new Derived<KeyEncoding | null>();
+  readonly #stableEncodings = new Derived<KeyEncoder | null>();
   /** By internal topic: the versions of each subject that its keys may come from. */
   readonly #lineages = new Derived<SchemaVersion[][]>();
 
@@ -68,11 +69,12 @@ export class RegistryKeys {
     const related = valueInputs.filter((all) => includesId(all, first.id) || includesId(all, chosen.id));
     const isResolved = this.#topics.reader !== null && chosen.schema.schemaType === "AVRO";
     const encoding = this.#keyEncoding(first, [chosen, ...own, ...(isResolved ? [] : related.flat())]);
+    const encoder = isInternal ? refusingRenamed(encoding, this.#topics) : encoding;
     const encodeAsValue = valueKeyEncoder(valueInputs);
-    return (key) => this.#encodeOrResolve(encoding, key) ?? encodeAsValue(key);
+    return (key) => this.#encodeOrResolve(encoder, key) ?? encodeAsValue(key);
   }
 
-  #encodeOrResolve(encoding: KeyEncoding, key: JsonValue): Uint8Array | null {
+  #encodeOrResolve(encoding: KeyEncoder, key: JsonValue): Uint8Array | null {
     const bytes = encoding.encode(key);
     const resolved = bytes === null ? this.#values.resolveNested(key) : null;
     return resolved === null ? bytes : encoding.encode(resolved);
@@ -118,7 +120,7 @@ export class RegistryKeys {
       const first = this.#topics.producersSchema(topic);
       if (first === undefined) return null;
       this.#topics.keepProducersSchema(topic, first);
-      return this.#keyEncoding(first, [], this.#topics.exampleKeys.get(topic));
+      return refusingRenamed(this.#keyEncoding(first, [], this.#topics.exampleKeys.get(topic)), this.#topics);
     });
     return encoding?.encode(key) ?? null;
   }

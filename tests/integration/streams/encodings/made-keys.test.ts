@@ -2,7 +2,7 @@
  * The model of encodings for keys that the topology makes from its values. Their schema gains fields while the
  * application runs, and a restart may bring a later `schema` option. Each key must keep one count, in one output row.
  */
-import { expect, test } from "bun:test";
+import { describe, expect, test } from "bun:test";
 import { modelTest, stepsOf } from "../../../../base/testing/model.ts";
 import { RecordEncoder } from "../../../../src/common/schemas/codec/record-encoder.ts";
 import { typedTopic } from "../../../../src/lib/typed-topic.ts";
@@ -137,6 +137,67 @@ test("a key from inside a value keeps its count when it gains a field, and when 
   await produce(first);
   const rows = (await countsIn(cluster, serde(renamed))).map(({ key, value }) => [key.number, value]);
   expect(rows.sort()).toEqual(Array.from({ length: 8 }, (_, id) => [BigInt(id), 3]));
+});
+
+describe("producers rename a field of the key, with an alias", () => {
+  const keyWith = (field) => ({
+    schemaType: "AVRO",
+    schema: JSON.stringify({ type: "record", name: "Key", fields: [{ ...field, type: "string" }] }),
+  });
+  const [id, customer] = [keyWith({ name: "id" }), keyWith({ name: "customer", aliases: ["id"] })];
+  /** With the later schema as the option. */
+  const RESTART = "restart";
+  const programs = {
+    count: (builder, keySerde) => builder.stream("in", { keySerde }).groupByKey().count().toStream(),
+    table: (builder, keySerde) => builder.table("in", { keySerde, store: "rows" }).toStream().mapValues(Number),
+    forward: (builder, keySerde) => builder.stream("in", { keySerde }).mapValues(Number),
+  };
+
+  /** Produces one record with each schema of `written`. Resolves with the values of the output's rows. */
+  async function run(program, own, registered, written) {
+    const [registry, cluster] = [memoryRegistry(), new MemoryCluster(1)];
+    using _ = { [Symbol.dispose]: registry.stop };
+    for (const each of registered) registry.register("in-key", each);
+    const start = (option) => {
+      const builder = new StreamsBuilder();
+      const keySerde = Serdes.SchemaRegistry({ url: registry.url, ...option });
+      programs[program](builder, keySerde).to("out", { keySerde, valueSerde: Serdes.Long() });
+      return cluster.start(builder.build(), 0);
+    };
+    await start(own);
+    for (const each of written) {
+      if (each === RESTART) {
+        await start(customer);
+        continue;
+      }
+      const encoder = new RecordEncoder(registry.register("in-key", each));
+      const key = encoder.encode(each === id ? { id: "anna" } : { customer: "anna" });
+      await cluster.produce("in", { timestamp: 1, key, value: Buffer.from("1") });
+    }
+    return (await countsIn(cluster, Serdes.SchemaRegistry({ url: registry.url }))).map(({ value }) => value);
+  }
+
+  test.each([
+    ["a count", "count", {}, [id]],
+    ["a count that begins after the registration", "count", {}, [id, customer]],
+    ["a count with the earlier schema", "count", id, [id]],
+    ["a table", "table", {}, [id]],
+  ])("%s stops", async (_name, program, own, registered) => {
+    const stopping = run(program, own, registered, [id, id, customer]);
+    await expect(stopping).rejects.toThrow(/renames the key's field id to customer.* `schema` option/);
+  });
+
+  test("a count goes on with the later schema, and while all keys have one name", async () => {
+    expect(await run("count", customer, [id], [id, id, customer])).toEqual([3]);
+    expect(await run("count", {}, [id], [id, id, RESTART, customer])).toEqual([3]);
+    expect(await run("table", {}, [id], [id, RESTART, customer])).toEqual([1]);
+    expect(await run("count", {}, [id, customer], [id, id])).toEqual([2]);
+    expect(await run("count", {}, [id, customer], [customer, customer])).toEqual([2]);
+  });
+
+  test("an application without a store goes on", async () => {
+    expect(await run("forward", {}, [id], [id, customer])).toEqual([1, 1]);
+  });
 });
 
 test.each(FORMATS)("a typed topic reads an older record of %s with the defaults of its own schema", async (format) => {
