@@ -6,12 +6,12 @@ import type { Page, Setting } from "../../src/services/http/api-types.ts";
 import { plainValue } from "../../src/services/http/setting-units.ts";
 import { request } from "../lib/api.ts";
 import { NOTHING_CHANGED } from "../lib/changes.ts";
-import { bytes, duration, UNKNOWN } from "../lib/format.ts";
+import { bytes, duration } from "../lib/format.ts";
 import { May } from "../lib/permissions.tsx";
 import { useResource } from "../lib/resource.ts";
 import { lossBy } from "../lib/retention.ts";
 import { useQuery, withQuery } from "../lib/router.ts";
-import { Confirm, FormDialog, openDialog } from "./dialog.tsx";
+import { Confirm, FormDialog, type Outcome, openDialog } from "./dialog.tsx";
 import { Loaded } from "./failure.tsx";
 import { type FormValues, Input, matches, Search, Select } from "./fields.tsx";
 import { Badge, Card, Empty } from "./layout.tsx";
@@ -97,10 +97,11 @@ function meaningOf({ name, unit }: Setting, value: string | null): string | null
 
 function valueCell(setting: Setting): JSX.Element {
   const meaning = meaningOf(setting, setting.value);
+  const isHidden = setting.sensitive && setting.source !== "default";
+  if (!isHidden && !setting.value) return <span class="muted">{setting.value === null ? "not set" : "empty"}</span>;
   return (
     <>
-      <code>{setting.sensitive && setting.source !== "default" ? "hidden" : setting.value || UNKNOWN}</code>{" "}
-      <span class="muted">{meaning && `(${meaning})`}</span>
+      <code>{isHidden ? "hidden" : setting.value}</code> <span class="muted">{meaning && `(${meaning})`}</span>
     </>
   );
 }
@@ -132,7 +133,7 @@ function Actions(props: SettingProps): JSX.Element {
   );
 }
 
-async function change({ path, setting: shown }: SettingProps, value: string | null, scope?: string): Promise<string> {
+async function change({ path, setting: shown }: SettingProps, value: string | null, scope?: string): Promise<Outcome> {
   const { name } = shown;
   const { items } = await request<Page<Setting>>("GET", `${path}?limit=1000`);
   const current = items.find((each) => each.name === name) ?? shown;
@@ -141,6 +142,7 @@ async function change({ path, setting: shown }: SettingProps, value: string | nu
       `${name} is ${current.value ?? "not set"} now. Nothing was saved: reload the page, and edit it again.`,
     );
   await request("PATCH", withQuery(path, { scope }), { [name]: value });
+  if (shown.isIgnored && value !== null) return { caveat: `Stored ${name}, but it has no effect on Odradek.` };
   return `Changed ${name}`;
 }
 
@@ -149,8 +151,8 @@ async function unlessItDeletes(
   { path, kind, setting: { name } }: SettingProps,
   value: string | undefined,
   verb: string,
-  save: () => Promise<string>,
-): Promise<string | null> {
+  save: () => Promise<Outcome>,
+): Promise<Outcome | null> {
   const loss = await lossBy(path, kind, name, value);
   if (loss === null) return save();
   openDialog(
@@ -168,8 +170,8 @@ function Reset(props: SettingProps): JSX.Element {
     broker: "will follow the cluster default, the value set at startup or the default on this broker.",
     cluster: "will have no cluster default any more. This affects all brokers.",
   };
-  const save = (): Promise<string> => change(props, null, source === "cluster" ? source : undefined);
-  const submit = (): Promise<string | null> => unlessItDeletes(props, inherited ?? undefined, "Reset", save);
+  const save = (): Promise<Outcome> => change(props, null, source === "cluster" ? source : undefined);
+  const submit = (): Promise<Outcome | null> => unlessItDeletes(props, inherited ?? undefined, "Reset", save);
   return (
     <FormDialog title="Reset setting?" action="Reset setting" isDestructive submit={submit}>
       <p>
@@ -186,9 +188,9 @@ function Edit(props: SettingProps): JSX.Element {
   const [typed, setTyped] = useState<FormValues>({ value: value ?? "" });
   const textOf = (values: FormValues): string =>
     choices !== null && isList ? choices.filter((each) => values[`has ${each}`]).join(",") : (values.value ?? "");
-  const submit = async (values: FormValues): Promise<string | null> => {
+  const submit = async (values: FormValues): Promise<Outcome | null> => {
     const text = textOf(values);
-    const save = (): Promise<string> => change(props, text, values.scope);
+    const save = (): Promise<Outcome> => change(props, text, values.scope);
     const plain = setting.unit === null ? text : plainValue(name, setting.unit, text);
     if (plain.trim() === value && source === (values.scope ?? props.kind)) return NOTHING_CHANGED;
     return unlessItDeletes(props, plain.trim(), "Save", save);

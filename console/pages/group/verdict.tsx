@@ -69,11 +69,14 @@ export function VerdictNotice({ group }: { group: Group }): JSX.Element | null {
 }
 
 /** A verdict holds until the next commit, or for 90 seconds. */
-function nearness({ lag, lagSeconds, offsets }: Group): string {
+function nearness({ lag, offsets }: Group): string {
   if (lag === 0 && offsets.some(({ offset }) => offset === null)) return "It has no lag where it has an offset.";
-  if (lag === 0) return "Its offsets are at the end of the log.";
-  if ((lagSeconds ?? 0) < KEEPING_UP_SECONDS) return "It is within seconds of the newest records.";
-  return "At its last commit it was within seconds of the end.";
+  if (lag === 0) return "It has no lag.";
+  const isNear = offsets.every(
+    ({ offset, lagSeconds }) => offset === null || (lagSeconds ?? Infinity) < KEEPING_UP_SECONDS,
+  );
+  if (isNear) return "It is within seconds of the newest records.";
+  return "At an earlier measurement it was within seconds of the end.";
 }
 
 function roughly(total: number): string {

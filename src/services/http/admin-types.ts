@@ -101,6 +101,8 @@ export interface SettingForm {
   readonly isList: boolean;
   /** Of a broker setting: it can be set for all brokers at once. */
   readonly isClusterWide: boolean;
+  /** Odradek stores it, as Apache Kafka does, and does not act on it. */
+  readonly isIgnored: boolean;
 }
 
 export type SettingChanges = Readonly<Record<string, string | null>>;

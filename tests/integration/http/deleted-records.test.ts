@@ -54,6 +54,26 @@ test("a group whose offset is outside the log is behind by an unknown time", asy
   expect((await call("GET /groups/emptied")).body).toMatchObject(unknown);
 });
 
+test("unread records with a timestamp in the future have no age", async () => {
+  const own = await topicWith("ahead", 1);
+  await own("POST /offsets", { offsets: [{ topic: "ahead", partition: 0, offset: 0 }] });
+  await call("POST /topics/ahead/records", { records: [{ value: "x", timestamp: Date.now() + 1_800_000 }] });
+  expect((await call("GET /groups/ahead")).body).toMatchObject({ lag: 1, lagSeconds: null });
+});
+
+test("a group loses its verdict as soon as its offset is moved back, or beyond the end", async () => {
+  const own = await topicWith("rewound", 1);
+  await call("POST /topics/rewound/records", { records: [{ value: "x", timestamp: Date.now() - 600_000 }] });
+  for (const offset of [0, 999]) {
+    await own("POST /offsets", { offsets: [{ topic: "rewound", partition: 0, offset: 1 }] });
+    for (const node of cluster.nodes) await node.monitor.sampleLag(Date.now());
+    expect((await call("GET /groups/rewound")).body.verdict.state).toBe("keeping-up");
+    await own("POST /offsets", { offsets: [{ topic: "rewound", partition: 0, offset }] });
+    for (const through of cluster.http)
+      expect((await through("GET /groups/rewound")).body.verdict.state).toBe("unknown");
+  }
+});
+
 async function readAndReset(own) {
   const connection = rawConnection(cluster.nodes[0]);
   await connection.send(`GET ${own.path}/records?timeout=5000 HTTP/1.1\r\nHost: localhost\r\n\r\n`);

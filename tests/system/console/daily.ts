@@ -30,6 +30,12 @@ export function dailyFlows(siteOf, options) {
       await field(page, "Value").selectOption("zstd");
       await submit(page, "Save");
       await rows(page, /^compression\.typezstd/).waitFor();
+      await rows(page, /^leader\.replication\.throttled\.replicasempty/).waitFor();
+      await button(page, "Edit compression.lz4.level").click();
+      await field(page, "Value").fill("3");
+      await submit(page, "Save");
+      await sees(page, "Stored compression.lz4.level, but it has no effect on Odradek.");
+      await button(page, "Dismiss").click();
 
       await button(page, "Purge").click();
       await sees(dialog(page), "This deletes up to 10 records");

@@ -154,12 +154,12 @@ export function jobs(site: () => Site, worker): void {
       await rows(region(page, "Offsets"), /^grown-1.*none100–/).waitFor();
       await sees(page, "No offset in 1 partition.");
       await sees(page.locator(".stats"), /^Lag in records0$/);
-      await counts(page.getByText("Its offsets are at the end of the log"), 0);
+      await counts(page.getByText("It has no lag."), 0);
       await button(page, "Reset offsets").click();
       await field(page, "Move to").selectOption("latest");
       await button(page, "Preview").click();
       await submit(page, "Apply reset");
-      await sees(page, "Its offsets are at the end of the log");
+      await sees(page, "It has no lag.");
     });
     const [{ partitions }] = await admin.fetchOffsets({ groupId: "growing", topics: ["grown"] });
     expect(partitions.map(({ offset }) => offset).sort()).toEqual(["1", "100"]);

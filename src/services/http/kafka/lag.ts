@@ -19,6 +19,8 @@ export const LAG_WORK = "lag measurement";
 const LOOKUPS_MAX = 100;
 const CONTROL_BATCHES_MAX = 4;
 const CACHED_MAX = 10_000;
+/** A timestamp further in the future says nothing about a record's age. */
+const CLOCK_SKEW_MS = 1_000;
 
 /** Record timestamps by topic id, partition and offset: a group that stands still costs no reads. */
 export type TimestampCache = Map<string, number>;
@@ -77,7 +79,8 @@ export async function measureLag(
     if (timestamp === null || timestamp < 0) continue;
     // All that it has not read was deleted, which is no age of 0.
     if (timestamp === Infinity && offset > each.offset) continue;
-    each.lagSeconds = Math.max(0, Math.round((session.services.clusterClock.nowMs() - timestamp) / 100) / 10);
+    const ageMs = timestamp === Infinity ? 0 : session.services.clusterClock.nowMs() - timestamp;
+    if (ageMs >= -CLOCK_SKEW_MS) each.lagSeconds = Math.max(0, Math.round(ageMs / 100) / 10);
   }
   return measured;
 }

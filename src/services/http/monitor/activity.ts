@@ -7,7 +7,7 @@ import type { TotalLag } from "../api-types.ts";
 import { totalLag } from "../kafka/lag.ts";
 import { addClient } from "./clients.ts";
 import type { Monitor } from "./monitor.ts";
-import type { Progress } from "./progress.ts";
+import { offsetSumOf, type Progress } from "./progress.ts";
 import { rounded } from "./rates.ts";
 
 export interface ActivityRequest {
@@ -31,6 +31,8 @@ export interface GroupReport extends TotalLag {
   readonly id: string;
   readonly topics: readonly string[];
   readonly verdict: Verdict;
+  /** Of the offsets at the time of the verdict. Not in the report of a topic's readers. */
+  readonly offsetSum?: number;
 }
 
 export interface Activity {
@@ -107,7 +109,14 @@ function* groupsOf(_: Services, monitor: Monitor, ids: readonly string[]): Repor
   yield* eachStep(ids, (id) => {
     const progress = monitor.progress.get(id);
     if (progress === undefined) return;
-    groups.push({ id, topics: topicsIn(progress), verdict: progress.verdict, ...totalLag(progress.partitions) });
+    const { verdict, partitions } = progress;
+    groups.push({
+      id,
+      topics: topicsIn(progress),
+      verdict,
+      offsetSum: offsetSumOf(partitions),
+      ...totalLag(partitions),
+    });
   });
   return { groups };
 }

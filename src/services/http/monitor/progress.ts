@@ -52,6 +52,9 @@ const isCurrent = (partitions: readonly PartitionLag[]): boolean =>
       (unread(each) === 0 || (Number(each.lagSeconds) > 0 && Number(each.lagSeconds) < KEEPING_UP_SECONDS)),
   );
 
+export const offsetSumOf = (partitions: readonly PartitionLag[]): number =>
+  partitions.reduce((sum, { offset }) => sum + offset, 0);
+
 const keyOf = ({ topic, partition }: PartitionLag): string => `${topic}-${partition}`;
 
 /**
@@ -71,11 +74,7 @@ export function advance(
     before?.partitions.length === partitions.length &&
     partitions.every((each) => each.offset >= (offsets.get(keyOf(each)) ?? Infinity));
   const isKnown = partitions.length > 0 && partitions.every(({ lag }) => lag !== null);
-  const sample = {
-    timeMs,
-    lag: allUnread(partitions),
-    offsetSum: partitions.reduce((sum, { offset }) => sum + offset, 0),
-  };
+  const sample = { timeMs, lag: allUnread(partitions), offsetSum: offsetSumOf(partitions) };
   const earlier = isComparable ? (before?.samples ?? []) : [];
   const hasNews = sample.lag === 0 || sample.offsetSum !== earlier.at(-1)?.offsetSum;
   const samples = !isKnown ? [] : hasNews ? [...earlier, sample].slice(-SAMPLES_MAX) : earlier;
@@ -108,8 +107,11 @@ function trendOf(samples: readonly Sample[]): Verdict {
   return { state: "catching-up", ...trend, caughtUpInSeconds: Math.ceil(last.lag / -lagPerSecond) };
 }
 
-/** A verdict is up to half a minute old, and `lags` are fresh. */
-export function currentVerdict(measured: Verdict, lags: readonly PartitionLag[]): Verdict {
+/**
+ * A verdict is up to half a minute old, and `lags` are fresh. It no longer holds if the offsets were moved back since
+ * they added up to `measuredOffsetSum`, or if a lag has become unknown.
+ */
+export function currentVerdict(measured: Verdict, lags: readonly PartitionLag[], measuredOffsetSum = 0): Verdict {
   const { stall } = measured;
   if (lags.length === 0) return plainVerdict("unknown");
   const isStill = lags.some(
@@ -118,5 +120,6 @@ export function currentVerdict(measured: Verdict, lags: readonly PartitionLag[])
   );
   if (isStill) return measured;
   if (isCurrent(lags)) return plainVerdict("keeping-up");
-  return stall === null ? measured : plainVerdict("unknown");
+  const holds = stall === null && offsetSumOf(lags) >= measuredOffsetSum && lags.every(({ lag }) => lag !== null);
+  return holds ? measured : plainVerdict("unknown");
 }

@@ -46,6 +46,7 @@ export const setting = object<Setting>({
   choices: nullable(list(text)),
   isList: flag,
   isClusterWide: flag,
+  isIgnored: flag,
 });
 
 const maskedSample = object<Admin.MaskedSample>({

@@ -140,6 +140,7 @@ function formOf(kind: Kind, name: string): SettingForm {
     choices: row?.type === "boolean" ? ["true", "false"] : (row?.oneOf ?? null),
     isList: row?.type === "list",
     isClusterWide: kind === "broker" && brokerConfigs.get(name)?.dynamic === "cluster-wide",
+    isIgnored: row?.status === "accepted" || row?.status === "inapplicable",
   };
 }
 

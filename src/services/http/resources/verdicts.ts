@@ -54,5 +54,8 @@ export async function verdictsOf(
   const [stalls, activities] = await Promise.all([stallsOf(session), Promise.all(asked)]);
   const reports = activities.flatMap((each) => [...each.reports.values()]);
   const byId = new Map(reports.flatMap((report) => report.groups ?? []).map((group) => [group.id, group]));
-  return (groupId, lags) => currentVerdict(visibleVerdict(session, groupId, byId.get(groupId), stalls), lags);
+  return (groupId, lags) => {
+    const report = byId.get(groupId);
+    return currentVerdict(visibleVerdict(session, groupId, report, stalls), lags, report?.offsetSum);
+  };
 }
