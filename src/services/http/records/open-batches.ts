@@ -1,9 +1,8 @@
 /**
- * The fetches that pages have ended in, for the pages that follow them. librdkafka writes batches of 10,000 records, and
- * each page of one would otherwise fetch, check and decompress all of it, and count it toward the caller's quota.
+ * The fetches that pages have ended in, for the pages that follow them. librdkafka writes batches of 10,000 records,
+ * and each page of one would otherwise fetch, check and decompress all of it, and count it toward the caller's quota.
  */
 import { free } from "../../../../base/free-buffer.ts";
-import type { Clock } from "../../../../base/ports.ts";
 import type { FetchedRecords } from "../../../client/requests/fetched-records.ts";
 import { limits } from "../../../common/http/limits.ts";
 
@@ -19,28 +18,23 @@ interface Entry {
 }
 
 export class OpenBatches {
-  readonly #clock: Pick<Clock, "ticksMs">;
   /** The oldest is first. */
   readonly #entries = new Map<string, Entry>();
   #bytes = 0;
 
-  constructor(clock: Pick<Clock, "ticksMs">) {
-    this.#clock = clock;
-  }
-
   /** Returns whether it has taken over the buffers. */
-  add(key: string, fetched: FetchedRecords): boolean {
+  add(key: string, fetched: FetchedRecords, nowMs: number): boolean {
     const bytes = fetched.buffers.reduce((sum, { length }) => sum + length, 0);
     if (bytes < BYTES_MIN || bytes > limits.openBatchBytes / 2 || this.#entries.has(key)) return false;
-    this.#entries.set(key, { fetched, bytes, sinceMs: this.#clock.ticksMs() });
+    this.#entries.set(key, { fetched, bytes, sinceMs: nowMs });
     this.#bytes += bytes;
-    this.#dropOldest();
+    this.#dropOldest(nowMs);
     return true;
   }
 
   /** The caller takes over the buffers. */
-  take(key: string): FetchedRecords | null {
-    this.#dropOldest();
+  take(key: string, nowMs: number): FetchedRecords | null {
+    this.#dropOldest(nowMs);
     const entry = this.#entries.get(key);
     if (entry === undefined) return null;
     this.#entries.delete(key);
@@ -48,9 +42,9 @@ export class OpenBatches {
     return entry.fetched;
   }
 
-  #dropOldest(): void {
+  #dropOldest(nowMs: number): void {
     for (const [key, { fetched, bytes, sinceMs }] of this.#entries) {
-      if (this.#bytes <= limits.openBatchBytes && this.#clock.ticksMs() - sinceMs < AGE_MS_MAX) return;
+      if (this.#bytes <= limits.openBatchBytes && nowMs - sinceMs < AGE_MS_MAX) return;
       this.#entries.delete(key);
       this.#bytes -= bytes;
       fetched.buffers.forEach(free);

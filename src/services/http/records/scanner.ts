@@ -194,7 +194,8 @@ export class Scanner {
   #freeResponses(): void {
     const last = this.#unfinished;
     this.#unfinished = null;
-    const passedOn = last !== null && this.#openBatches?.add(last.key, last.fetched) ? last.fetched.buffers : [];
+    const nowMs = this.session.services.clock.ticksMs();
+    const passedOn = last !== null && this.#openBatches?.add(last.key, last.fetched, nowMs) ? last.fetched.buffers : [];
     for (const bytes of this.#responses.splice(0)) {
       if (!passedOn.some(({ buffer }) => buffer === bytes.buffer)) free(bytes);
     }
@@ -217,7 +218,8 @@ export class Scanner {
     const ordered = [...unread.slice(first), ...unread.slice(0, first)];
     const options = { ...wait, maxBytes: fetchBytes, isCommitted: this.#isCommitted };
     const [next] = ordered;
-    const resumed = mayHold && next !== undefined ? (this.#openBatches?.take(this.#keyOf(next)) ?? null) : null;
+    const nowMs = this.session.services.clock.ticksMs();
+    const resumed = mayHold && next !== undefined ? (this.#openBatches?.take(this.#keyOf(next), nowMs) ?? null) : null;
     const results: Map<string, FetchedRecords | KafkaError> =
       resumed === null
         ? await fetchRecords(this.session, ordered, options)

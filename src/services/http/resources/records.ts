@@ -116,9 +116,9 @@ const search = {
   query: { ...selection, direction: oneOf("forward", "backward"), limit: integer(1), format: oneOf("text", "base64") },
 };
 
-export const records: Resource = async (app, { services }) => {
+export const records: Resource = async (app) => {
   const reads = new FairQueue({ places: limits.reads, sparePlaces: SPARE_PLACES, what: "concurrent reads" });
-  const pages = { reads, openBatches: new OpenBatches(services.clock) };
+  const pages = { reads, openBatches: new OpenBatches() };
   const tails = new Capacity(limits.tails, "live tails");
   const searches = new FairQueue({
     places: SEARCHES_MAX,
