@@ -8,8 +8,8 @@ export interface ToolIo {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly ports: ClientPorts;
   readonly isTerminal: { readonly stdin: boolean; readonly stdout: boolean; readonly stderr: boolean };
-  /** Read on demand, so a slow reader holds back the writer. */
-  stdin(): AsyncIterable<Uint8Array>;
+  /** Read on demand, so a slow reader holds back the writer. With `reusesMemory`, a chunk lasts until the next. */
+  stdin(reusesMemory?: boolean): AsyncIterable<Uint8Array>;
   /** Standard input for a line editor, which can put the terminal into raw mode. */
   terminalInput?(): NodeJS.ReadableStream;
   /** Queues the chunk, which must not change until `flush` resolves. */

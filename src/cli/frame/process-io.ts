@@ -1,4 +1,6 @@
 /** The streams, signals and ports of this process, for a command. */
+import { fstatSync, readSync } from "node:fs";
+import { setImmediate } from "node:timers/promises";
 import { isatty } from "node:tty";
 import { BunClock } from "../../common/runtime/bun-clock.ts";
 import { BunRandom } from "../../common/runtime/bun-random.ts";
@@ -9,6 +11,7 @@ import { ToolError } from "./tool.ts";
 
 /** Signals this close together count as one. */
 const SAME_SIGNAL_MS = 1_000;
+const FILE_CHUNK_BYTES = 256 << 10;
 
 export function processIo(version: string, workingDirectory: string): ToolIo {
   const stdout = Bun.stdout.writer();
@@ -52,12 +55,21 @@ export function processIo(version: string, workingDirectory: string): ToolIo {
   };
 }
 
-async function* stdin(): AsyncGenerator<Uint8Array> {
+async function* stdin(reusesMemory: boolean = false): AsyncGenerator<Uint8Array> {
   try {
-    yield* Bun.stdin.stream();
+    yield* reusesMemory && fstatSync(0).isFile() ? redirectedFile() : Bun.stdin.stream();
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
     throw new ToolError(`Cannot read standard input: ${code === "EISDIR" ? "it is a directory" : code}.`, { cause });
+  }
+}
+
+/** A file never makes a read wait, so one buffer serves. A new one for each chunk costs a tenth of a `produce`. */
+async function* redirectedFile(): AsyncGenerator<Uint8Array> {
+  const buffer = Buffer.allocUnsafeSlow(FILE_CHUNK_BYTES);
+  for (let length = readSync(0, buffer); length > 0; length = readSync(0, buffer)) {
+    yield buffer.subarray(0, length);
+    await setImmediate();
   }
 }
 

@@ -1,5 +1,6 @@
 /** Sends each line of standard input as a record. */
 import { KafkaError } from "../../../../protocol/errors.ts";
+import type { NewRecord } from "../../../../protocol/records/builder.ts";
 import type { Client } from "../../../client/client.ts";
 import { Producer } from "../../../client/producer/producer.ts";
 import type { DeliveryCallback } from "../../../client/producer/producer-batch.ts";
@@ -67,7 +68,7 @@ export class LineProducer {
     // Apache's script connects at the first line. A user is better off knowing of a wrong address before typing.
     if (!isScript) await this.#client.retry(() => this.#client.metadata([]));
     const splitter = new LineSplitter(requestBytesMax + SEPARATOR_BYTES_MAX, this.#format);
-    const chunks = io.stdin()[Symbol.asyncIterator]();
+    const chunks = io.stdin(true)[Symbol.asyncIterator]();
     let hasStopped = false;
     let wake = (): void => {};
     const signalExitCode = onInterrupt(this.#context, () => {
@@ -102,34 +103,50 @@ export class LineProducer {
   }
 
   /** False if there is no point in reading on. */
-  async #send(lines: Iterable<Line>): Promise<boolean> {
-    const { callback } = this.#failures;
-    const { clock } = this.#client.ports;
-    let nowMs = clock.nowMs();
-    for (const line of lines) {
-      const lineNumber = ++this.#lineNumber;
-      if (typeof line === "number") {
-        callback(
-          new KafkaError("MESSAGE_TOO_LARGE", `Line ${lineNumber} has ${line} bytes, more than max.request.size.`),
-        );
-        if (this.#stopsAtError) return false;
-        continue;
+  async #send(lines: readonly Line[]): Promise<boolean> {
+    for (let index = 0; index < lines.length;) {
+      const waiting = this.#sendUntilWait(lines, index);
+      index = waiting.end;
+      if (waiting.record !== null) {
+        const producer = await this.#start();
+        if (producer === null) return false;
+        producer.send(this.#topic, waiting.record, this.#onDelivery, this.#partition);
       }
-      const record = this.#parse(line, lineNumber, nowMs);
-      if (record === null) {
-        await this.#prompt();
-        continue;
-      }
-      const producer = this.#producer ?? (await this.#start());
-      if (producer === null) return false;
-      if (!producer.send(this.#topic, record, this.#onDelivery, this.#partition) || this.#isSync) {
-        await (this.#isSync ? producer.flush() : producer.waitForSpace());
-        nowMs = clock.nowMs();
-      }
-      if (this.#stopsAtError && this.#failures.count > 0) return false;
-      if (this.#prompts) await this.#prompt();
+      if (this.#isSync) await this.#producer?.flush();
+      else if (waiting.isFull) await this.#producer?.waitForSpace();
+      if (this.#mustStop) return false;
+      await this.#prompt();
     }
     return true;
+  }
+
+  /** Apart from `#send`, because a loop with awaits takes several times as long to compile. */
+  #sendUntilWait(lines: readonly Line[], start: number): { end: number; record: NewRecord | null; isFull: boolean } {
+    const producer = this.#producer;
+    const nowMs = this.#client.ports.clock.nowMs();
+    const last = this.#isSync || this.#prompts ? start + 1 : lines.length;
+    let [end, isFull] = [start, false];
+    while (end < last && !isFull) {
+      const line = lines[end++] as Line;
+      const lineNumber = ++this.#lineNumber;
+      const record = typeof line === "number" ? this.#tooLong(line) : this.#parse(line, lineNumber, nowMs);
+      if (record !== null) {
+        if (producer === null) return { end, record, isFull };
+        isFull = !producer.send(this.#topic, record, this.#onDelivery, this.#partition);
+      }
+      if (this.#mustStop) break;
+    }
+    return { end, record: null, isFull };
+  }
+
+  #tooLong(bytes: number): null {
+    const message = `Line ${this.#lineNumber} has ${bytes} bytes, more than max.request.size.`;
+    this.#failures.callback(new KafkaError("MESSAGE_TOO_LARGE", message));
+    return null;
+  }
+
+  get #mustStop(): boolean {
+    return this.#stopsAtError && this.#failures.count > 0;
   }
 
   async #start(): Promise<Producer | null> {

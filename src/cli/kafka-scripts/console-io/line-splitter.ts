@@ -25,7 +25,7 @@ export class LineSplitter {
     this.#format = format;
   }
 
-  /** The lines that end in this chunk, most of them views of it. */
+  /** The lines that end in this chunk, most of them views of it. It keeps no view. */
   push(bytes: Uint8Array): Line[] {
     const lines: Line[] = [];
     if (bytes.length === 0) return lines;
@@ -44,7 +44,7 @@ export class LineSplitter {
     this.#endedWithCr = endsAtCr && chunk[chunk.length - 1] === CR;
     this.#pendingBytes += chunk.length - start;
     if (this.#pendingBytes > this.#lineBytesMax) this.#parts = [];
-    else if (start < chunk.length) this.#parts.push(chunk.subarray(start));
+    else if (start < chunk.length) this.#parts.push(Buffer.from(chunk.subarray(start)));
     return lines;
   }
 

@@ -84,6 +84,7 @@ function recordParser(options: OptionValues<typeof specs>): LineParser {
   );
   const key = options.key === undefined ? null : Buffer.from(options.key);
   const headers = options.header.map(headerOf);
+  if (key === null && headers.length === 0 && !options.tombstones) return parse;
   return (line, lineNumber, timestamp): NewRecord => {
     const record = parse(line, lineNumber, timestamp);
     const value = options.tombstones && record.value?.length === 0 ? null : record.value;
