@@ -22,6 +22,12 @@ export class ByteSink {
     this.length += bytes.length;
   }
 
+  /** As `bytes` for a part, without a view of it. */
+  span(bytes: Uint8Array, start: number, length: number): void {
+    this.reserve(length);
+    this.length += Buffer.prototype.copy.call(bytes, this.buffer, this.length, start, start + length);
+  }
+
   text(text: string): void {
     this.reserve(text.length * 3);
     if (text.length <= SHORT_TEXT_LENGTH && this.#tryAscii(text)) return;

@@ -22,6 +22,16 @@ export interface NewRecord {
   readonly headers?: readonly RecordHeader[];
 }
 
+/** A record of another batch, as `appendContent` takes it. */
+export interface EncodedRecord {
+  readonly timestamp: number;
+  /** Only for the choice of a partition. */
+  readonly key: Uint8Array | null;
+  readonly bytes: Uint8Array;
+  readonly contentAt: number;
+  readonly endAt: number;
+}
+
 /** What a batch says about itself; every field has the default of an ordinary batch. */
 export interface BatchOptions {
   /** Offset of the first record (default 0, as a producer sends it). */
@@ -87,6 +97,13 @@ export class RecordBatchBuilder {
   sizeOf(timestamp: number, key: Uint8Array | null, value: Uint8Array | null, headers = noHeaders): number {
     const timestampDelta = this.count === 0 ? 0 : timestamp - this.baseTimestamp;
     const body = sizeOfBody(timestampDelta, this.lastOffsetDelta + 1, key, value, headers);
+    return sizeOfVarint(body) + body;
+  }
+
+  /** As `sizeOf`, for `appendContent` at the next offset. */
+  sizeOfContent(timestamp: number, contentBytes: number): number {
+    const timestampDelta = this.count === 0 ? 0 : timestamp - this.baseTimestamp;
+    const body = 1 + sizeOfVarlong(timestampDelta) + sizeOfVarint(this.lastOffsetDelta + 1) + contentBytes;
     return sizeOfVarint(body) + body;
   }
 
@@ -209,12 +226,12 @@ export function buildControlBatch(
   return builder.build();
 }
 
-/** Below this a view of what is copied would take longer than the copy, and there may be millions. */
-const VIEWED_BYTES_MIN = 128;
+/** Below this, a loop costs less than a call of the runtime. */
+const NATIVE_BYTES_MIN = 24;
 
 /** Returns where the copy ends. */
 function copy(from: Uint8Array, at: number, end: number, into: Uint8Array, intoAt: number): number {
-  if (end - at >= VIEWED_BYTES_MIN) into.set(from.subarray(at, end), intoAt);
+  if (end - at >= NATIVE_BYTES_MIN) Buffer.prototype.copy.call(from, into, intoAt, at, end);
   else for (let i = at, to = intoAt; i < end; i++, to++) into[to] = from[i] as number;
   return intoAt + end - at;
 }

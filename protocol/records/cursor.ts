@@ -77,6 +77,11 @@ export class RecordCursor {
     return this.isWhole ? this.baseOffset + this.count - this.left - 1 : this.offset;
   }
 
+  /** It is at the last record of its batch. */
+  get isAtLast(): boolean {
+    return this.left === 0;
+  }
+
   /** Back before the first record of the batch that is open: it is not inflated again. */
   rewind(): void {
     this.at = this.firstAt;

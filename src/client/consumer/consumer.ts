@@ -7,7 +7,7 @@
 import type { TopicPartition } from "../admin/topics.ts";
 import type { Client } from "../client.ts";
 import { ClientError } from "../errors.ts";
-import type { ConsumerRecord } from "../requests/fetched-records.ts";
+import type { ConsumerRecord, Shortcut } from "../requests/fetched-records.ts";
 import { TopicMetadata } from "../topic-metadata.ts";
 import { partitionName } from "../topic-partitions.ts";
 import { FetchLoop } from "./fetch-loop.ts";
@@ -126,15 +126,15 @@ export class Consumer {
     if (commitIntervalMs !== null) this.#poller.watch(this.#commitEvery(commitIntervalMs));
   }
 
-  /** Records of one partition. None after the timeout or an interrupt. */
-  poll(timeoutMs: number, countMax = Infinity): Promise<ConsumerRecord[]> {
+  /** Records of one partition. None after the timeout or an interrupt. `shortcut` is not for a group. */
+  poll(timeoutMs: number, countMax = Infinity, shortcut?: Shortcut): Promise<ConsumerRecord[]> {
     const owned = this.#group?.owned;
     const isReadable = (feed: PartitionFeed): boolean => !owned?.get(partitionName(feed))?.isOfOtherTopic;
     this.#endDelivery();
     this.#onProcessed?.();
     return this.#poller.poll(timeoutMs, () => {
       if (this.#onProcessed !== null) return [];
-      const records = this.#loop.take(Math.min(countMax, this.#settings.pollRecordsMax), isReadable);
+      const records = this.#loop.take(Math.min(countMax, this.#settings.pollRecordsMax), isReadable, shortcut);
       const [first] = records;
       if (first === undefined) return records;
       this.#delivered = owned?.get(partitionName(first));

@@ -13,7 +13,7 @@ import type { TopicPartition } from "../admin/topics.ts";
 import { failureOf, isOutage } from "../errors.ts";
 import { whileOverdue } from "../overdue.ts";
 import { type FetchOptions, type FetchResult, sendFetch } from "../requests/fetch.ts";
-import type { ConsumerRecord } from "../requests/fetched-records.ts";
+import type { ConsumerRecord, Shortcut } from "../requests/fetched-records.ts";
 import { sendRawFetch } from "../requests/raw-fetch.ts";
 import { SessionFetcher } from "../requests/session-fetch.ts";
 import type { TopicMetadata } from "../topic-metadata.ts";
@@ -127,12 +127,12 @@ export class FetchLoop {
   }
 
   /** For a consumer that polls: buffered records of one partition. Also starts the requests that are due. */
-  take(countMax: number, accepts?: (feed: PartitionFeed) => boolean): ConsumerRecord[] {
+  take(countMax: number, accepts?: (feed: PartitionFeed) => boolean, shortcut?: Shortcut): ConsumerRecord[] {
     let records: ConsumerRecord[] = [];
     let hasIdlePartitions = false;
     while (records.length === 0) {
       const feed = this.nextBuffered(accepts);
-      if (feed !== null) records = feed.read(countMax);
+      if (feed !== null) records = feed.read(countMax, shortcut);
       hasIdlePartitions ||= feed === null || feed.buffered === null;
       if (feed === null) break;
     }

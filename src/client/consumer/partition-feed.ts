@@ -1,7 +1,7 @@
 /** One partition that a fetch loop reads: its position, and the fetched records that are not taken yet. No I/O. */
 import { ZERO_UUID } from "../../../base/uuid.ts";
 import type { TopicPartition } from "../admin/topics.ts";
-import type { ConsumerRecord, FetchedRecords } from "../requests/fetched-records.ts";
+import type { ConsumerRecord, FetchedRecords, Shortcut } from "../requests/fetched-records.ts";
 import type { SessionPosition } from "../requests/session-fetch.ts";
 import { partitionName } from "../topic-partitions.ts";
 import { ReadEpochs } from "./read-epochs.ts";
@@ -120,10 +120,10 @@ export class PartitionFeed implements TopicPartition {
   }
 
   /** Buffered records of one batch, past which the position moves. None only if the buffer is now empty. */
-  read(countMax: number): ConsumerRecord[] {
+  read(countMax: number, shortcut?: Shortcut): ConsumerRecord[] {
     const { buffered } = this;
     if (buffered === null) return [];
-    const records = buffered.read(countMax);
+    const records = buffered.read(countMax, shortcut);
     if (buffered.nextOffset !== this.offset) {
       const from = this.position as Position;
       this.position = { offset: buffered.nextOffset, leaderEpoch: buffered.leaderEpoch };

@@ -16,10 +16,15 @@ import { assert } from "../../../base/assert.ts";
 import { exponentialBackoffMs } from "../../../base/backoff.ts";
 import { errors, KafkaError } from "../../../protocol/errors.ts";
 import { NO_SEQUENCE } from "../../../protocol/records/batch.ts";
-import type { NewRecord } from "../../../protocol/records/builder.ts";
 import { missingPartitionError } from "../errors.ts";
 import { partitionName } from "../topic-partitions.ts";
-import { type Delivery, type DeliveryCallback, type LogState, ProducerBatch } from "./producer-batch.ts";
+import {
+  type Delivery,
+  type DeliveryCallback,
+  type LogState,
+  ProducerBatch,
+  type SentRecord,
+} from "./producer-batch.ts";
 import { isSequenceError, type ProducerId, Sequence } from "./sequence.ts";
 
 export interface QueueSettings {
@@ -97,7 +102,7 @@ export class PartitionQueue {
   }
 
   /** Adds the record to the open batch. False if there is none, or the record does not fit. */
-  tryAppend(record: NewRecord, callback: DeliveryCallback, delivery = this.settings.batch): boolean {
+  tryAppend(record: SentRecord, callback: DeliveryCallback, delivery = this.settings.batch): boolean {
     const open = this.batches[this.batches.length - 1];
     if (open === undefined || open.options !== delivery) return false;
     const before = open.sizeBytes;
@@ -106,7 +111,12 @@ export class PartitionQueue {
     return true;
   }
 
-  appendToNewBatch(record: NewRecord, callback: DeliveryCallback, nowMs: number, delivery = this.settings.batch): void {
+  appendToNewBatch(
+    record: SentRecord,
+    callback: DeliveryCallback,
+    nowMs: number,
+    delivery = this.settings.batch,
+  ): void {
     const batch = new ProducerBatch(delivery, Math.min(this.settings.batchSizeBytes, 2 * this.lastBatchBytes), nowMs);
     batch.tryAppend(record, callback, this.settings.batchSizeBytes);
     this.batches.push(batch);

@@ -1,7 +1,14 @@
 /** One record batch of a producer, from its first record until it is acknowledged or has failed. */
 import * as batch from "../../../protocol/records/batch.ts";
-import { type BatchOptions, type NewRecord, RecordBatchBuilder } from "../../../protocol/records/builder.ts";
+import {
+  type BatchOptions,
+  type EncodedRecord,
+  type NewRecord,
+  RecordBatchBuilder,
+} from "../../../protocol/records/builder.ts";
 import { readRecords } from "../../../protocol/records/cursor.ts";
+
+export type SentRecord = NewRecord | EncodedRecord;
 
 /** Called once for each record. The offset is -1 after an error and with acks=0. */
 export type DeliveryCallback = (error: Error | null, partition: number, offset: number, log?: LogState) => void;
@@ -56,11 +63,19 @@ export class ProducerBatch {
   }
 
   /** False if the batch is closed or would exceed `sizeBytesMax`. The first record always fits. */
-  tryAppend({ timestamp, key, value, headers }: NewRecord, callback: DeliveryCallback, sizeBytesMax: number): boolean {
+  tryAppend(record: SentRecord, callback: DeliveryCallback, sizeBytesMax: number): boolean {
     const builder = this.content;
     if (builder instanceof Uint8Array) return false;
-    if (this.count > 0 && this.sizeBytes + builder.sizeOf(timestamp, key, value, headers) > sizeBytesMax) return false;
-    builder.append(timestamp, key, value, headers);
+    const roomBytes = sizeBytesMax - this.sizeBytes;
+    if ("contentAt" in record) {
+      const { timestamp, bytes, contentAt, endAt } = record;
+      if (this.count > 0 && builder.sizeOfContent(timestamp, endAt - contentAt) > roomBytes) return false;
+      builder.appendContent(this.count, timestamp, bytes, contentAt, endAt);
+    } else {
+      const { timestamp, key, value, headers } = record;
+      if (this.count > 0 && builder.sizeOf(timestamp, key, value, headers) > roomBytes) return false;
+      builder.append(timestamp, key, value, headers);
+    }
     this.sizeBytes = builder.sizeBytes;
     this.callbacks.push(callback);
     return true;

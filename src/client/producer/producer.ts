@@ -16,7 +16,7 @@ import type { Client } from "../client.ts";
 import { ClientError } from "../errors.ts";
 import { TopicMetadata } from "../topic-metadata.ts";
 import { type BufferUsage, PartitionQueue } from "./partition-queue.ts";
-import type { Delivery, DeliveryCallback } from "./producer-batch.ts";
+import type { Delivery, DeliveryCallback, SentRecord } from "./producer-batch.ts";
 import { openSession, type ProducerSession, type Transaction } from "./producer-session.ts";
 import { Sender } from "./sender.ts";
 import type { ProducerId } from "./sequence.ts";
@@ -127,11 +127,17 @@ export class Producer {
    * `partition`, which must be below `partitionCount`, overrides the partitioner; `delivery` overrides
    * `settings.batch`.
    */
-  send(topic: string, record: NewRecord, callback: DeliveryCallback, partition?: number, delivery?: Delivery): boolean {
+  send(
+    topic: string,
+    record: SentRecord,
+    callback: DeliveryCallback,
+    partition?: number,
+    delivery?: Delivery,
+  ): boolean {
     const { bufferBytes, ignoresKeys } = this.settings;
     const queues = this.#queues.get(topic);
     assert(queues !== undefined, "a topic is prepared before records are sent to it");
-    const bytes = contentBytes(record);
+    const bytes = "contentAt" in record ? record.endAt - record.contentAt : contentBytes(record);
     const sizeError = this.sizeError(bytes);
     if (sizeError !== null) {
       callback(sizeError, -1, -1);

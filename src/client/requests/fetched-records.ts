@@ -43,6 +43,12 @@ export interface DecodeLimits {
   readonly headers: number;
 }
 
+/**
+ * Takes a record straight from the cursor, which spares its object and views, or else returns false. It is asked for
+ * the first records of a read, and never for the last of a batch, so a read that it has taken from returns a record.
+ */
+export type Shortcut = (cursor: RecordCursor, partition: number) => boolean;
+
 const defaultLimits: DecodeLimits = { decompressedBytes: INFLATED_BYTES_MAX, headers: Infinity };
 export const noHeaders: readonly RecordHeader[] = [];
 
@@ -112,10 +118,10 @@ export class FetchedRecords {
    * Returns up to `countMax` records, and none only when it is exhausted.
    * @throws KafkaError for a batch that is corrupt or beyond the limits, after the records before it have been returned
    */
-  read(countMax: number): ConsumerRecord[] {
+  read(countMax: number, shortcut: Shortcut | null = null): ConsumerRecord[] {
     const records: ConsumerRecord[] = [];
     while (records.length < countMax && !this.isExhausted) {
-      const record = this.nextInBatch();
+      const record = this.nextInBatch(records.length === 0 ? shortcut : null);
       if (record === null) {
         this.nextOffset = Math.max(this.nextOffset, this.batchEndOffset);
         if (!this.hasNextBatch()) this.isExhausted = true;
@@ -130,11 +136,16 @@ export class FetchedRecords {
   }
 
   /**
-   * Moves to the next record of the open batch, and makes no object or view for it. The cursor describes that record
-   * until the next call. Null if the batch has no more: `read` then opens the next one. @throws as `read` does
+   * Moves to the next record, and makes no object or view for it. The cursor describes that record until the next call.
+   * Null if it is exhausted, or at a message of the format v0 or v1, which only `read` returns. @throws as `read` does
    */
   skim(): RecordCursor | null {
-    if (!this.advance()) return null;
+    while (!this.advance()) {
+      if (this.legacy.length > 0 || this.isExhausted) return null;
+      this.nextOffset = Math.max(this.nextOffset, this.batchEndOffset);
+      if (this.hasNextBatch()) this.openNextBatch();
+      else this.isExhausted = true;
+    }
     this.nextOffset = this.cursor.offset + 1;
     return this.cursor;
   }
@@ -150,10 +161,15 @@ export class FetchedRecords {
     return hasRecord;
   }
 
-  private nextInBatch(): ConsumerRecord | null {
+  private nextInBatch(shortcut: Shortcut | null): ConsumerRecord | null {
     const { cursor, timestampType } = this;
     const { topic, partition } = this.fetched;
-    if (!this.advance()) {
+    let hasRecord = this.advance();
+    while (shortcut !== null && hasRecord && !cursor.isAtLast && shortcut(cursor, partition)) {
+      this.nextOffset = cursor.offset + 1;
+      hasRecord = this.advance();
+    }
+    if (!hasRecord) {
       const message = this.legacy.pop();
       return message === undefined ? null : { topic, partition, timestampType, ...message };
     }

@@ -81,6 +81,13 @@ async function byKeys(
   };
 }
 
+/** Whether every key goes by its hash, because the target has one partition or no keys. */
+export async function hashesAllKeys(target: ReplayTarget<Content>, memory: KeyMemory): Promise<boolean> {
+  if (target.partitions === 1) return true;
+  memory.newest ??= await findAllKeys(target, 0);
+  return memory.newest.hasNoKeys;
+}
+
 const findAllKeys = (target: ReplayTarget<Content>, truncate: number): Promise<NewestKeys> =>
   findKeys(target, {}, Math.max(truncate, REMEMBERED_KEY_LENGTH), null);
 

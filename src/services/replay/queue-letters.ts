@@ -13,7 +13,7 @@ const READS = 4;
 /** A job is older than its dead letter, unless its producer's clock is ahead. */
 const CLOCK_SKEW_MS = 1_000;
 
-const isLetter = ({ headers }: Replayed<Content>): boolean => headers[0]?.key === TOPIC_HEADER;
+export const isLetter = ({ headers }: Replayed<Content>): boolean => headers[0]?.key === TOPIC_HEADER;
 
 const isSame = (a: Content | null, b: Content | null): boolean => (a && inBase64(a)) === (b && inBase64(b));
 

@@ -57,6 +57,9 @@ export const newTally = (): ReplayTally => ({
 
 const count = (value: number): string => value.toLocaleString("en-US");
 
+export const progressText = ({ stored }: ReplayTally, ofTotal: string = ""): string =>
+  `Produced ${count(stored)}${ofTotal}`;
+
 /** The records that are stored are exactly the first ones. */
 export class ReplayCancelled extends Error {}
 
@@ -88,30 +91,42 @@ export async function replay<Field extends Content>(
     const partitions = await partitionsFor(target, records, options, tally, isLast);
     for (const chunk of outgoingChunks(records, partitions, options.keepsTimestamps)) {
       if (target.signal.aborted) throw new ReplayCancelled("The replay was cancelled.");
-      target.setStatus(`Produced ${count(tally.stored)}${ofTotal}`);
-      tally.unknown = chunk.length;
-      const results = await target.produce(chunk as OutgoingRecord<Field>[]);
-      const first = results.findIndex((each) => each !== null);
-      if (first < 0) {
-        tally.unknown = 0;
-        tally.stored += results.length;
-        continue;
-      }
-      const number = tally.stored + first + 1;
-      const doubts = results.filter((each) => each instanceof Error);
-      tally.unknown = doubts.length;
-      tally.stored += results.filter((each) => each === null).length;
-      if (doubts[0] !== undefined) throw doubts[0];
-      throw new Error(`Record ${count(number)} was rejected: ${results[first]}`);
+      target.setStatus(progressText(tally, ofTotal));
+      await tallied(tally, chunk.length, () => target.produce(chunk as OutgoingRecord<Field>[]));
     }
   } catch (cause) {
-    const perhaps = tally.unknown === 0 ? "" : `, and perhaps up to ${count(tally.unknown)} more`;
-    const failure = cause instanceof Error ? cause : new Error(messageOf(cause));
-    failure.message += ` ${count(tally.stored)}${ofTotal} records are stored${perhaps}.`;
-    throw failure;
+    throw withStoredCount(cause, tally, ofTotal);
   } finally {
     target.setStatus("");
   }
+}
+
+/** Counts the results of one request, as `ReplayTarget.produce` gives them. @throws unless all records are stored */
+export async function tallied(
+  tally: ReplayTally,
+  sentCount: number,
+  resultsOf: () => Promise<(string | Error | null)[]>,
+): Promise<void> {
+  tally.unknown = sentCount;
+  const results = await resultsOf();
+  const first = results.findIndex((each) => each !== null);
+  if (first < 0) {
+    tally.unknown = 0;
+    tally.stored += results.length;
+    return;
+  }
+  const number = tally.stored + first + 1;
+  const doubts = results.filter((each) => each instanceof Error);
+  tally.unknown = doubts.length;
+  tally.stored += results.filter((each) => each === null).length;
+  throw doubts[0] ?? new Error(`Record ${count(number)} was rejected: ${results[first]}`);
+}
+
+export function withStoredCount(cause: unknown, tally: ReplayTally, ofTotal: string = ""): Error {
+  const perhaps = tally.unknown === 0 ? "" : `, and perhaps up to ${count(tally.unknown)} more`;
+  const failure = cause instanceof Error ? cause : new Error(messageOf(cause));
+  failure.message += ` ${count(tally.stored)}${ofTotal} records are stored${perhaps}.`;
+  return failure;
 }
 
 /** Follows "Sent" or "Imported". */
@@ -128,12 +143,17 @@ export function tallyText(tally: ReplayTally, topic: string): string {
   ].join("; ");
 }
 
-/** How many of the records the target's retention would delete now or within an hour, if they keep their timestamps. */
-export function expiringCount(records: readonly Replayed<Content>[], configs: TopicConfigs, nowMs: number): number {
+/** The target's retention would delete a record with an earlier timestamp now or within an hour. */
+export function expiryMs(configs: TopicConfigs, nowMs: number): number {
   const retentionMs = Number(configs["retention.ms"]);
   const deletes = configs["cleanup.policy"]?.includes("delete") === true && retentionMs >= 0;
-  if (!deletes || configs["message.timestamp.type"] === "LogAppendTime") return 0;
-  const beforeMs = nowMs - Math.max(0, retentionMs - EXPIRY_MARGIN_MS);
+  if (!deletes || configs["message.timestamp.type"] === "LogAppendTime") return -Infinity;
+  return nowMs - Math.max(0, retentionMs - EXPIRY_MARGIN_MS);
+}
+
+/** How many of the records would expire, if they keep their timestamps. */
+export function expiringCount(records: readonly Replayed<Content>[], configs: TopicConfigs, nowMs: number): number {
+  const beforeMs = expiryMs(configs, nowMs);
   return records.filter(({ timestamp = Infinity }) => timestamp < beforeMs).length;
 }
 

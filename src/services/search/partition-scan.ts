@@ -56,6 +56,11 @@ export class PartitionScan<Line extends Sized = string> {
     return this.#low >= this.#high;
   }
 
+  /** The end of what is unread. */
+  get end(): number {
+    return this.#high;
+  }
+
   get unreadOffsets(): number {
     return Math.max(0, this.#high - this.#low - (this.#window === null ? 0 : this.#window.next - this.#window.start));
   }

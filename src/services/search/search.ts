@@ -7,13 +7,15 @@ import { KafkaError } from "../../../protocol/errors.ts";
 import type { Client } from "../../client/client.ts";
 import { BoundedReader, type Bounds } from "../../client/consumer/bounded-read.ts";
 import { findLeaders, type LeaderOf } from "../../client/partition-leaders.ts";
-import type { Source } from "./batches.ts";
+import type { FetchedRecords } from "../../client/requests/fetched-records.ts";
+import { fetchAt, type Source } from "./batches.ts";
 import { cursorOf, END, offsetsOf } from "./cursor.ts";
 import { hasFilters } from "./has-filters.ts";
 import { SearchAborted, searchLimits } from "./limits.ts";
 import type { Sized } from "./match-formats.ts";
 import { PartitionScan } from "./partition-scan.ts";
 import { added, type Step, type StepRequest } from "./scanner.ts";
+import { SKIMMED_PARTITIONS_MAX, Skim } from "./skim.ts";
 import type { SearchProgress, SearchQuery, SearchSummary, Tally } from "./types.ts";
 
 export interface MatchLimits {
@@ -92,6 +94,21 @@ export class Search<Line extends Sized = string> {
       }
       yield this.#take(scans);
     }
+  }
+
+  /** Null unless every record matches. Use it before `run`, which goes on after what the skim has confirmed. */
+  skim(): Skim | null {
+    const { client, topic, query, isRecreated } = this.#options;
+    const isWhole = !this.#isBackward && !hasFilters(query) && query.limit === undefined && this.#unread.size === 0;
+    if (!isWhole || this.#scans.length > SKIMMED_PARTITIONS_MAX) return null;
+    const isCommitted = query.isolation === "read_committed";
+    const fetch = async (partition: number, offset: number, maxBytes: number): Promise<FetchedRecords | null> => {
+      const attempt = (leaderId: number): Promise<FetchedRecords> =>
+        fetchAt({ client, leaderId, topic, partition }, offset, isCommitted, maxBytes);
+      const fetched = await this.#reader.read({ topic, partition }, attempt);
+      return fetched instanceof KafkaError || (await isRecreated()) ? null : fetched;
+    };
+    return new Skim(this.#scans, fetch);
   }
 
   get progress(): SearchProgress {

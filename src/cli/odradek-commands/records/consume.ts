@@ -3,7 +3,7 @@ import { offsetTimes } from "../../../client/admin/leaders.ts";
 import { partitionsOf, type TopicPartition } from "../../../client/admin/topics.ts";
 import type { Client } from "../../../client/client.ts";
 import { Consumer } from "../../../client/consumer/consumer.ts";
-import type { ConsumerRecord } from "../../../client/requests/fetched-records.ts";
+import type { ConsumerRecord, Shortcut } from "../../../client/requests/fetched-records.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
 import { offsetsOf } from "../../../services/search/cursor.ts";
 import type { ToolContext } from "../../frame/context.ts";
@@ -94,6 +94,7 @@ export const command = tool({
       for (const each of late) consumer.assign(each, startOf(each));
     });
     const reading: Reading = {
+      topic,
       partitions,
       assigningLate,
       isRead: (each) => startOf(each) === endOf(each) || consumer.positionOf(each) >= endOf(each),
@@ -154,6 +155,7 @@ function recordOf(line: string): ConsumerRecord {
 }
 
 interface Reading {
+  readonly topic: string;
   readonly partitions: readonly TopicPartition[];
   /** Of the partitions that could not be read at the start. */
   readonly assigningLate: Promise<void>;
@@ -169,7 +171,7 @@ interface Reading {
 async function follow(
   consumer: Consumer,
   printer: RecordPrinter,
-  { isRead, endOf, onExit, ...reading }: Reading,
+  { topic, isRead, endOf, onExit, ...reading }: Reading,
   context: ToolContext,
 ): Promise<number> {
   const signalExitCode = onInterrupt(context, () => consumer.interrupt());
@@ -177,7 +179,17 @@ async function follow(
   const failures: unknown[] = [];
   reading.assigningLate.catch((failure) => failures.push(failure));
   let isAtEnd = false;
-  for (let left = reading.limit; left > 0 && signalExitCode() === null;) {
+  let left = reading.limit;
+  const ends: number[] = [];
+  const endIn = (partition: number): number => (onExit === null ? Infinity : endOf({ topic, partition }));
+  const shortcut: Shortcut = (cursor, partition) => {
+    // The ends of late partitions become known later, and are 0 until then.
+    ends[partition] ||= endIn(partition);
+    if (left === 1 || cursor.offset >= ends[partition] || !printer.tryAddStored(cursor)) return false;
+    left--;
+    return true;
+  };
+  while (left > 0 && signalExitCode() === null) {
     if (failures.length > 0) throw failures[0];
     while (unfinished.length > 0 && isRead(unfinished.at(-1) as TopicPartition)) unfinished.pop();
     if (unfinished.length === 0 && !isAtEnd) {
@@ -186,8 +198,9 @@ async function follow(
       isAtEnd = true;
       context.printError("Waiting for new records; Ctrl-C ends. With --exit, the command ends here.");
     }
-    const polled = await consumer.poll(isAtEnd ? Infinity : END_CHECK_MS, left);
-    const end = onExit !== null && polled[0] !== undefined ? endOf(polled[0]) : Infinity;
+    const polled = await consumer.poll(isAtEnd ? Infinity : END_CHECK_MS, left, shortcut);
+    polled.length = Math.min(polled.length, left);
+    const end = polled[0] === undefined ? Infinity : endIn(polled[0].partition);
     const records = (polled.at(-1)?.offset ?? end) < end ? polled : polled.filter(({ offset }) => offset < end);
     await printer.print(records);
     left -= records.length;

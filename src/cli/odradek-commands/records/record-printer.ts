@@ -1,8 +1,10 @@
 /** Prints the records of `odradek consume`, with search's decoder. */
 import { isUtf8 } from "node:buffer";
 import { printable } from "../../../../base/printable.ts";
+import type { RecordCursor } from "../../../../protocol/records/cursor.ts";
 import type { ConsumerRecord } from "../../../client/requests/fetched-records.ts";
 import { JsonSink } from "../../../common/json/sink.ts";
+import { schemaKeyAt } from "../../../common/schemas/codec/framing.ts";
 import { Decoder } from "../../../services/search/decode/decoder.ts";
 import { type SchemaDecoders, SchemaPending } from "../../../services/search/decode/schemas.ts";
 import { RecordSkipped } from "../../../services/search/limits.ts";
@@ -59,6 +61,24 @@ export class RecordPrinter {
       this.#context.io.write(this.#sink.take());
       await this.#context.io.flush();
     }
+  }
+
+  /** Adds a record that a pipe gets as it is stored, for the next `print`. Returns false for any other. */
+  tryAddStored({ bytes, keyAt, keyLength, valueAt, valueLength, headersCount }: RecordCursor): boolean {
+    const separator = this.#keySeparator;
+    if (this.#format.json || this.#isTerminal || valueLength < 0 || (separator !== null && keyLength < 0)) return false;
+    if (this.#schemas !== null) {
+      // A header can name a schema too.
+      if (headersCount > 0 || schemaKeyAt(bytes, valueAt, valueAt + valueLength) !== null) return false;
+      if (separator !== null && schemaKeyAt(bytes, keyAt, keyAt + keyLength) !== null) return false;
+    }
+    if (separator !== null) {
+      this.#sink.span(bytes, keyAt, keyLength);
+      this.#sink.bytes(separator);
+    }
+    this.#sink.span(bytes, valueAt, valueLength);
+    this.#sink.byte(NEWLINE);
+    return true;
   }
 
   /** Adds records until one has to wait for a schema. The next one to add is at `end`. */

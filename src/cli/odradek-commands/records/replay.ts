@@ -6,8 +6,6 @@ import type { NewRecord, RecordHeader } from "../../../../protocol/records/build
 import { describeConfigs } from "../../../client/admin/configs.ts";
 import { partitionsOf } from "../../../client/admin/topics.ts";
 import type { Client } from "../../../client/client.ts";
-import { isRetriable } from "../../../client/errors.ts";
-import type { Producer } from "../../../client/producer/producer.ts";
 import { decodeText } from "../../../common/files/encoding.ts";
 import type { RegistryClient } from "../../../common/schemas/codec/registry-client.ts";
 import {
@@ -17,9 +15,18 @@ import {
   type Replayed,
   requireUnmasked,
 } from "../../../services/replay/record-file.ts";
-import { expiringCount, newTally, ReplayCancelled, replay, tallyText } from "../../../services/replay/replay.ts";
-import type { OutgoingRecord, ReplayTarget } from "../../../services/replay/target.ts";
+import {
+  expiringCount,
+  expiryMs,
+  newTally,
+  ReplayCancelled,
+  type ReplayTally,
+  replay,
+  tallyText,
+} from "../../../services/replay/replay.ts";
+import type { OutgoingRecord } from "../../../services/replay/target.ts";
 import { CURSOR_PATTERN, offsetsOf, rewound } from "../../../services/search/cursor.ts";
+import type { TopicConfigs } from "../../../services/search/key-deletion.ts";
 import type { CopiedRecord } from "../../../services/search/match-formats.ts";
 import type { Search } from "../../../services/search/search.ts";
 import type { ToolContext } from "../../frame/context.ts";
@@ -30,6 +37,8 @@ import { openTransactionWarner } from "../common/open-transactions.ts";
 import { filterOptions, filterQuery } from "../common/search-filters.ts";
 import { registryOf, registryOptions, schemasOf } from "../common/topic-registry.ts";
 import { filterWarning, findTopic, requireTopic, searchBytes, searchGap } from "../common/topic-search.ts";
+import { type BulkCopy, copyInBulk } from "./bulk-copy.ts";
+import { Deliveries } from "./deliveries.ts";
 
 /** A larger replay is read and sent in parts of this size. */
 const PART_RECORDS = 100_000;
@@ -79,19 +88,12 @@ export const command = tool({
         : partitionsOf(source).filter(({ partition }) => (options.partition ?? partition) === partition);
     const warnOfTransactions = await openTransactionWarner(client, read, context);
     const search = options.topic === undefined ? null : await openSource(client, options, interrupt.signal, context);
-    const chosen = {
-      keepsPartitions: options["keep-partitions"],
-      keepsTimestamps: options["keep-timestamps"],
-      includesUncommitted: false,
-      keepsSchemaIds: options["keep-schema-ids"],
-      isFromFile: file !== null,
-      isDryRun,
-      keyMemory: { newest: null },
-    };
+    const chosen = replayOptions(options);
     const tally = newTally();
     const stop = (reason: string): never => {
       throw new CommandFailed(`${reason} ${isDryRun ? "Nothing was sent" : `Sent ${tallyText(tally, to)}`}.`);
     };
+    if (search !== null) await beginInBulk(client, options, search, { target, options: chosen }, tally);
     let unsent: readonly Position[] = [];
     for await (const part of search === null ? [file as Part] : partsOf(search, stop)) {
       const { records, positions, isLast } = part;
@@ -136,6 +138,34 @@ export const command = tool({
     return signalExitCode() ?? 0;
   },
 });
+
+const replayOptions = (options: Options): BulkCopy["options"] => ({
+  keepsPartitions: options["keep-partitions"],
+  keepsTimestamps: options["keep-timestamps"],
+  includesUncommitted: false,
+  keepsSchemaIds: options["keep-schema-ids"],
+  isFromFile: options.file !== undefined,
+  isDryRun: options["dry-run"],
+  keyMemory: { newest: null },
+});
+
+/** A replay of one part is left to `replay`, which checks all of it before it sends any. */
+async function beginInBulk(
+  client: Client,
+  { topic, to, force, "dry-run": isDryRun }: Options,
+  search: Search<CopiedRecord>,
+  copy: Pick<BulkCopy, "target" | "options">,
+  tally: ReplayTally,
+): Promise<void> {
+  const skim = search.progress.totalOffsets > PART_RECORDS && !isDryRun && topic !== to ? search.skim() : null;
+  if (skim === null) return;
+  const { clock } = client.ports;
+  const checksExpiry = copy.options.keepsTimestamps && !force;
+  const oldestMs = checksExpiry ? expiryMs(await configsOf(client, to), clock.nowMs()) : -Infinity;
+  await copyInBulk({ ...copy, skim, clock, expiryMs: oldestMs }, tally).catch((cause: Error) => {
+    throw failureOf(cause, false);
+  });
+}
 
 function failureOf(cause: Error, isFromFile: boolean): CommandFailed {
   const isOfRegistry = isFromFile && "isRegistryOutage" in cause;
@@ -216,15 +246,18 @@ async function* partsOf(search: Search<CopiedRecord>, stop: (reason: string) => 
   yield take(true);
 }
 
+async function configsOf(client: Client, topic: string): Promise<TopicConfigs> {
+  const entries = (await describeConfigs(client, "topic", [topic])).get(topic) ?? [];
+  return Object.fromEntries(entries.map(({ name, value }) => [name, value]));
+}
+
 async function checkExpiry(
   client: Client,
   topic: string,
   records: readonly Replayed<Content>[],
   stop: (reason: string) => never,
 ): Promise<void> {
-  const entries = (await describeConfigs(client, "topic", [topic])).get(topic) ?? [];
-  const configs = Object.fromEntries(entries.map(({ name, value }) => [name, value]));
-  const expiring = expiringCount(records, configs, client.ports.clock.nowMs());
+  const expiring = expiringCount(records, await configsOf(client, topic), client.ports.clock.nowMs());
   if (expiring === 0) return;
   stop(
     `The retention of ${topic} would delete ${counted(expiring, "record")} within an hour. Leave out ` +
@@ -237,7 +270,7 @@ async function targetOf(
   options: Options,
   signal: AbortSignal,
   context: ToolContext,
-): Promise<ReplayTarget<Content>> {
+): Promise<BulkCopy["target"]> {
   const name = options.to;
   let opened: Promise<RegistryClient | null> | undefined;
   const registry = (): Promise<RegistryClient | null> => {
@@ -245,8 +278,9 @@ async function targetOf(
     return opened;
   };
   const { partitions } = await requireTopic(client, name);
-  const producer = await acknowledgedProducer(client, name, context);
+  const deliveries = new Deliveries(await acknowledgedProducer(client, name, context), name);
   return {
+    deliveries,
     name,
     partitions: partitions.length,
     signal,
@@ -270,8 +304,7 @@ async function targetOf(
     },
     async cleanupPolicy() {
       try {
-        const entries = (await describeConfigs(client, "topic", [name])).get(name) ?? [];
-        return entries.find((entry) => entry.name === "cleanup.policy")?.value ?? null;
+        return (await configsOf(client, name))["cleanup.policy"] ?? null;
       } catch (failure) {
         if (failure instanceof KafkaError && failure.error === "TOPIC_AUTHORIZATION_FAILED") return null;
         throw failure;
@@ -296,35 +329,12 @@ async function targetOf(
       const mismatch = await firstMismatch(fields, { find: async (key) => (await registry())?.find(key) ?? null });
       return { mismatch, skipped: 0 };
     },
-    async produce(records) {
-      const failures = await sendAll(producer, name, records, client.ports.clock.nowMs());
-      if (failures.every((each) => each === null)) return failures;
-      // A record that has timed out may be stored all the same.
-      const unknown = failures.find((each) => each !== null && !(each instanceof KafkaError && !isRetriable(each)));
-      if (unknown) throw unknown;
-      return failures.map((each) => each?.message ?? null);
+    produce(records) {
+      const nowMs = client.ports.clock.nowMs();
+      for (const record of records) deliveries.send(newRecord(record, nowMs), record.partition);
+      return deliveries.results();
     },
   };
-}
-
-/** Resolves with each record's failure, or null. */
-function sendAll(
-  producer: Producer,
-  topic: string,
-  records: readonly OutgoingRecord<Content>[],
-  nowMs: number,
-): Promise<(Error | null)[]> {
-  const { promise, resolve } = Promise.withResolvers<(Error | null)[]>();
-  const failures = new Array<Error | null>(records.length).fill(null);
-  let pendingCount = records.length;
-  records.forEach((record, index) => {
-    const onDelivery = (failure: Error | null): void => {
-      failures[index] = failure;
-      if (--pendingCount === 0) resolve(failures);
-    };
-    producer.send(topic, newRecord(record, nowMs), onDelivery, record.partition);
-  });
-  return promise;
 }
 
 const NO_HEADERS: readonly RecordHeader[] = [];
