@@ -17,6 +17,8 @@ import { type Shape, shapes } from "./shapes.ts";
 
 const RECORDS = 1_000_000;
 const WARM_UP_RECORDS = 200_000;
+/** The code that runs once for a request is compiled only after some thousands of pages. */
+const WARM_UP_PASSES = 10;
 
 export async function runInterfacesBench(given: readonly string[], rounds: number): Promise<void> {
   const setting = (name: string): string | undefined =>
@@ -44,7 +46,9 @@ export async function runInterfacesBench(given: readonly string[], rounds: numbe
 /** A command starts cold each time, but a node has compiled its code long before most requests. */
 async function warmUp(bed: Bed, shape: Shape, isChosen: (pair: Pair) => boolean): Promise<void> {
   const pairs = await pairsOf(bed, shape, WARM_UP_RECORDS / shape.divisor);
-  for (const pair of pairs) if (pair.isServed && isChosen(pair)) await pair.ours();
+  for (const pair of pairs.filter((each) => each.isServed && isChosen(each))) {
+    for (let pass = 0; pass < WARM_UP_PASSES; pass++) await pair.ours();
+  }
   await deleteTopic(bed.bootstrap, shape.name);
 }
 
