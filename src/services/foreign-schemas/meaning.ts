@@ -43,14 +43,40 @@ function textsOf(whole: WholeSchema, textOf: (schema: WholeSchema) => string): s
 /** `:.staging:orders-value` is the subject `orders-value` in a context. */
 export const contextPrefixOf = (subject: string): string => /^:\.[^:]*:/.exec(subject)?.[0] ?? "";
 
-/** The topic of TOPIC-key, TOPIC-value or TOPIC-RECORD; null for other subjects. A record's name has no hyphen. */
-export function topicNamedBy(subject: string): string | null {
-  return /^(.+)-[^-]+$/s.exec(subject.slice(contextPrefixOf(subject).length))?.[1] ?? null;
+export interface SubjectVersion {
+  readonly subject: string;
+  readonly schema: string;
+}
+
+/** `imported.HASH` is where an import puts a schema that the topic's own subject cannot take. */
+const TOPIC_SUFFIX = /^(key|value|imported\.[\da-f]+)$/;
+
+/**
+ * The topic of TOPIC-key, TOPIC-value or TOPIC-RECORD; null for other subjects, such as `logs-archive` with a record of
+ * another name. A record's name has no hyphen.
+ */
+export function topicNamedBy({ subject, schema }: SubjectVersion): string | null {
+  const [, topic, suffix] = /^(.+)-([^-]+)$/s.exec(subject.slice(contextPrefixOf(subject).length)) ?? [];
+  if (topic === undefined || suffix === undefined) return null;
+  return TOPIC_SUFFIX.test(suffix) || recordNamesIn(schema).includes(withoutNamespace(suffix)) ? topic : null;
+}
+
+const withoutNamespace = (name: string): string => name.slice(name.lastIndexOf(".") + 1);
+
+/** An Avro schema's name, a JSON Schema's title, or the messages of a Protobuf file. */
+function recordNamesIn(schema: string): string[] {
+  try {
+    const roots = [JSON.parse(schema)].flat();
+    const names = roots.flatMap((root) => [root, root?.name, root?.title]);
+    return names.filter((name) => typeof name === "string").map(withoutNamespace);
+  } catch {
+    return Array.from(schema.matchAll(/\bmessage\s+(\w+)/g), ([, name]) => name as string);
+  }
 }
 
 /** The subject that goes with the records of topic `from` to topic `to`. One that names no such topic stays. */
-export function movedSubject(subject: string, from: string, to: string): string {
-  if (topicNamedBy(subject) !== from) return subject;
+export function movedSubject({ subject, schema }: SubjectVersion, from: string, to: string): string {
+  if (topicNamedBy({ subject, schema }) !== from) return subject;
   const prefix = contextPrefixOf(subject);
   return prefix + to + subject.slice(prefix.length + from.length);
 }

@@ -55,3 +55,18 @@ test("an import is rejected if its id or version was taken after the plan, or th
   readOnly.modes.set("money", { mode: "READONLY" });
   expect(() => importVersion(readOnly, money)).toThrow("read-only");
 });
+
+test.each([
+  ["t-key", '"string"', true],
+  ["t-shop.Order", record("shop.Order"), true],
+  ["t-shop.Order", '{"type":"record","namespace":"shop","name":"Order","fields":[]}', true],
+  ["t-Order", '{"type":"object","title":"Order"}', true],
+  ["t-shop.Order", 'syntax = "proto3";\npackage shop;\nmessage Order {}', true],
+  ["t-imported.1f", record("Order"), true],
+  ["t-archive", record("Order"), false],
+  ["t-a", record("Order"), false],
+  ["t-Order", 'syntax = "proto3";\nmessage OrderLine {}', false],
+])("whether the subject %s of %s is the topic's", (subject, schema, isOwn) => {
+  const comparison = new RegistryComparison(registryWith([subject, 1, 1, schema]), registryWith());
+  expect(comparison.versionsOf("t").length > 0).toBe(isOwn);
+});

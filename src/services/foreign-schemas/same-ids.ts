@@ -59,7 +59,7 @@ export class RegistryComparison {
   constructor(source: RegistryState, target: RegistryState) {
     this.source = source;
     this.#target = target;
-    this.#byTopic = Map.groupBy([...source.subjects.values()].flat(), ({ subject }) => topicNamedBy(subject));
+    this.#byTopic = Map.groupBy([...source.subjects.values()].flat(), topicNamedBy);
   }
 
   /** The versions of a topic's subjects in the source. Records may also use those that are soft-deleted. */
@@ -95,10 +95,10 @@ export class RegistryComparison {
     const imports: ImportCommand[] = [];
     try {
       for (const stored of versions) {
-        const subject = movedSubject(stored.subject, from, to);
+        const subject = movedSubject(stored, from, to);
         const has = this.#versionsIn(subject).some(({ id }) => id === stored.id);
         // Another topic's subject is changed only for an id that no subject has.
-        const isNeeded = topicNamedBy(stored.subject) === from || this.meaningOf(stored) === "absent";
+        const isNeeded = topicNamedBy(stored) === from || this.meaningOf(stored) === "absent";
         if (!has && isNeeded) this.#add(stored, subject, stored.id, imports);
       }
     } catch (cause) {

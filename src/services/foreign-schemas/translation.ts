@@ -88,9 +88,9 @@ export class SchemaTranslation {
   }
 
   /** The target topic's subject under the same name strategy. A subject that is a record's name stays. */
-  #subjectFor({ part, topic, schema: { subject } }: SchemaInUse): string {
+  #subjectFor({ part, topic, schema: { subject, schema } }: SchemaInUse): string {
     if (subject === undefined || /-(key|value)$/.test(subject)) return `${this.#topic}-${part}`;
-    return withoutContext(movedSubject(subject, topic, this.#topic));
+    return withoutContext(movedSubject({ subject, schema }, topic, this.#topic));
   }
 
   async #isInUse(subject: string): Promise<boolean> {

@@ -1,12 +1,12 @@
 /**
- * Finds the schemas that a topic's records use although they are in none of its subjects, as in a dead-letter topic or
- * under the record name strategy.
+ * Finds the schemas that a topic's records use although they are in none of its subjects, as in a copy, in a dead-letter
+ * topic or under the record name strategy.
  */
 import type { FetchedRecords } from "../../client/requests/fetched-records.ts";
 import { type FramedRecord, schemaKeyOf } from "../../common/schemas/codec/framing.ts";
 import { RecordDecoder } from "../../common/schemas/codec/record-decoder.ts";
 import { type RegistryState, representative, type StoredVersion } from "../registry/state.ts";
-import { isEvidence } from "./evidence.ts";
+import { isEvidence, isOwnSubject } from "./evidence.ts";
 import { RECORD_PARTS, type SchemaKey } from "./exported-schema.ts";
 import type { Base64Record } from "./prefixes.ts";
 import { wholeOfStored } from "./same-ids.ts";
@@ -50,7 +50,9 @@ export class UsedVersions {
           if (versions.length === 0) continue;
           // The versions of the topic's own subjects are known already, so its name is not needed.
           const content = { ...inBase64(record), topic: "" };
-          const stored = representative(versions.filter((each) => isEvidence(each, content, part, key)));
+          const stored =
+            representative(versions.filter((each) => isOwnSubject(each, content, part))) ??
+            representative(versions.filter((each) => isEvidence(each, content, part, key)));
           if (stored === undefined) continue;
           await this.#decoder.prepare(record, [part]);
           const fits = this.#decoder.decode(record, part)?.error === null;

@@ -63,7 +63,7 @@ async function startSite(clusterId, settings = {}) {
   };
 }
 
-/** In the source: `orders` and `dead` use id 1, `items` id 2, and `zeros` and `longs` only begin like id 1. */
+/** In the source: `orders`, `dead` and `copy` use id 1, `items` id 2, and `zeros` and `longs` only begin like id 1. */
 beforeAll(async () => {
   const secured = withUsers(["clerk"]);
   [source, target] = await Promise.all(["A", "Q"].map((last) => startSite(`AAAAAAAAAAAAAAAAAAAAB${last}`, secured)));
@@ -71,6 +71,7 @@ beforeAll(async () => {
   await source.register("items-value", avro("Item", "order", "cents"));
   await source.fill("orders", [null, order(1)], [null, order(1)]);
   await source.fill("dead", [null, order(1), [{ key: "__connect.errors.topic", value: Buffer.from("orders") }]]);
+  await source.fill("copy", [null, order(1)]);
   await source.fill("longs", [LONG, LONG]);
   await source.fill("items", [null, order(2)]);
   await source.fill("zeros", [null, Uint8Array.of(0, 0, 0, 0, 1, 0xff, 0xff)]);
@@ -94,12 +95,12 @@ test("a mirror's topic waits at a conflict, and one command copies the ids that 
   await send({
     action: "create",
     source: { properties: source.propertiesOf("admin") },
-    topics: "orders|dead|items|zeros|longs",
+    topics: "orders|dead|copy|items|zeros|longs",
   });
   await until(async () => (await target.read("zeros")) !== "" && (await target.read("items")) !== "");
   await until(async () => (await target.exported("longs")).includes(LONG.toBase64()));
   const waits = { pause: { reason: "schemas", message: expect.stringContaining("--other-registry") } };
-  expect(await topics()).toMatchObject({ orders: waits, dead: waits, items: { missingSchemaIds: [2] } });
+  expect(await topics()).toMatchObject({ orders: waits, dead: waits, copy: waits, items: { missingSchemaIds: [2] } });
   expect((await target.run("mirror resume m")).stderr).toContain("orders stays paused");
   const { stdout: described } = await target.run("mirror describe m");
   expect([described.includes("PAUSED orders (schemas)"), described.includes("--truncate")]).toEqual([true, false]);
@@ -120,7 +121,7 @@ test("a mirror's topic waits at a conflict, and one command copies the ids that 
   expect((await target.run("mirror alter m --other-registry")).exitCode).toBe(0);
   await until(async () => (await topics()).orders.partitions[0].endOffset === 2);
   await send({ action: "delete", force: true });
-  await target.run("topics --delete --topic orders|dead|items|zeros|longs");
+  await target.run("topics --delete --topic orders|dead|copy|items|zeros|longs");
 });
 
 test("a mirror that may not read the source's schemas copies, and says what it has not checked", async () => {
@@ -142,7 +143,7 @@ test("a restore refuses the topics with a conflict, and brings the others' schem
   expect(refused).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/schema id 1\. .*replay --file/) });
   const partly = await target.run("restore --from all --exclude _schemas --rename items=goods");
   expect(partly.exitCode).toBe(2);
-  expect(partly.stderr.match(/\w+(?= is not restored)/g)).toEqual(["dead", "orders"]);
+  expect(partly.stderr.match(/\w+(?= is not restored)/g)).toEqual(["copy", "dead", "orders"]);
   expect((await target.run("topics --list")).stdout).not.toMatch(/orders|dead/);
   expect(await target.read("goods")).toBe(DECODED);
   expect((await target.registry("GET /subjects/goods-value/versions/1")).body.id).toBe(2);
@@ -214,9 +215,11 @@ test("an import keeps numbers that decode with a schema, and says which ids it h
     expect((await target.run(`replay --file - --to ${topic}`, file)).stdout).toContain(unchecked);
     expect(JSON.parse(await target.exported(topic))).toMatchObject(expected);
   }
-  await target.fill("i-dead");
-  await target.run("replay --file - --to i-dead", await source.exported("dead"));
-  expect(await target.read("i-dead")).toBe(DECODED);
+  for (const topic of ["dead", "copy"]) {
+    await target.fill(`i-${topic}`);
+    await target.run(`replay --file - --to i-${topic}`, await source.exported(topic));
+    expect(await target.read(`i-${topic}`)).toBe(DECODED);
+  }
 });
 
 test("an unreachable registry fails only a file with schemas", async () => {
@@ -312,4 +315,16 @@ test("a queue's dead letter is replayed as its job, and a restore says that jobs
     exitCode: 1,
     stderr: expect.stringContaining("offset 1 of jobs-0, and that record has expired"),
   });
+});
+
+// The last test, because `clerk` may read the schema of a subject that is not a topic's.
+test("a subject that only begins like a topic's name stops neither its mirror nor its restore", async () => {
+  await source.register("logs-archive", ORDER);
+  await source.fill("logs", [null, "plain"]);
+  await source.run("backup --to logs --topics logs");
+  expect((await target.run("restore --from logs --topics logs --rename logs=restored")).exitCode).toBe(0);
+  const properties = source.propertiesOf("admin");
+  await sendCommand(target.client, { action: "create", name: "l", source: { properties }, topics: "logs" });
+  await until(async () => (await target.read("logs")) === "plain");
+  await sendCommand(target.client, { action: "delete", name: "l", force: true });
 });
