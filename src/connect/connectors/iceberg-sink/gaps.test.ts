@@ -126,3 +126,18 @@ test("a table that is ahead of its restored topic asks for a snapshot, and is re
   await sink.write();
   expect([await idsOf(lake), sink.seen.tables]).toEqual([[1, 3], []]);
 });
+
+test("the gap of a restore outlasts a task that ends before it is stored, but not the snapshot", async () => {
+  const lake = newLake({ ...UPSERT, "test.topic.id": "first" });
+  await (await lake.start()).write([row(1, "last 5", true), row(2, "done 5"), row(3, "done 5")]);
+  lake.restore("second", 1);
+  await lake.start();
+  const sink = await lake.start();
+  await sink.write();
+  expect(await sink.task.takeSnapshotRequests()).toEqual(["t"]);
+  await sink.write([row(1, "open 6", true), row(3, "last 6")]);
+  await sink.write();
+  const next = await lake.start();
+  await next.write();
+  expect([await idsOf(lake), await next.task.takeSnapshotRequests()]).toEqual([[1, 3], []]);
+});

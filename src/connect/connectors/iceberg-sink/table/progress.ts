@@ -12,6 +12,11 @@ export interface PartitionProgress {
   readonly first?: number;
   /** The table had the records up to this offset, and a rollback has taken those from `offset` on. */
   readonly lostUntil?: number;
+  /**
+   * The table has records that a restore has not brought back, and was then built from the snapshot with this id, or 0.
+   * It stays until the partition's next commit, so that the next task finds a gap that was not stored yet.
+   */
+  readonly aheadAtReading?: number;
 }
 
 /** By the name of the topic's partition, such as `orders-0`. */

@@ -117,7 +117,13 @@ export class TableWriter {
           origins.set(topic, await restoredFrom(topic));
       }
       claimed = this.claims.toClaim(added, this.progress, origins);
-      for (const name of added.keys()) if (goesBack(this.progress[name], claimed[name])) ahead.add(name);
+      const { readingId } = this.table;
+      for (const [name, entry] of Object.entries(claimed)) {
+        const isUnrepaired = this.progress[name]?.aheadAtReading === readingId;
+        const isLowered = goesBack(this.progress[name], entry);
+        if (isLowered || isUnrepaired) claimed = { ...claimed, [name]: { ...entry, aheadAtReading: readingId } };
+        if (isLowered || (isUnrepaired && !this.rebuilder.missed.isAwaitingSnapshot)) ahead.add(name);
+      }
       return await nextSnapshot(this.table, { operation: "append", state: this.#withProgress(state, claimed) });
     });
     this.claims.claimed(claimed);
