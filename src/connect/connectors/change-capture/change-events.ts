@@ -37,7 +37,7 @@ export class ChangeEvents<P extends Position> {
     const topic = name + delimiter + config["topic.transaction"];
     this.transactions = config["provide.transaction.metadata"] ? new Transactions(topic, source.transactionId) : null;
     const warn = (message: string): void => context.warn(message);
-    this.hooks = { marks: new Map(), hidden: new HiddenColumns(config, raw, warn), onLoss() {} };
+    this.hooks = { marks: new Map(), hidden: new HiddenColumns(config, raw, warn), onLoss() {}, onUnsentDelete() {} };
     this.#shared = {
       config,
       source,

@@ -13,6 +13,8 @@ export interface TableHooks {
   readonly hidden: HiddenColumns;
   /** The builder calls it for a row whose record lacks information. */
   onLoss(table: TableName, loss: string): void;
+  /** The builder calls it for a delete that gets no record, because the log lacks the row's key. */
+  onUnsentDelete(table: TableName): void;
 }
 
 /**

@@ -249,6 +249,7 @@ export class Rereads<P extends Position> {
     // Tables take turns, so that a large one does not hold up the others.
     this.#queue.delete(reading);
     this.#queue.set(reading, attempts);
+    this.#states.started(reading);
     let problem: string | undefined;
     try {
       if (attempts.haveWritersEnded === undefined) attempts.haveWritersEnded = await writers(reading);

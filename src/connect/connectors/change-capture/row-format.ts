@@ -41,8 +41,8 @@ export class RowFormat {
   readonly defaulted: readonly string[];
   /** What the result of the last `build` lacks of its row, or null. */
   loss: string | null = null;
-  /** Of a key: why a delete event does not name its row. */
-  deletionLoss: string | null = null;
+  /** Of a key: the indexes of its columns that are not in the replica identity, so that old rows have null there. */
+  unlogged: readonly number[] = [];
   /** What every result lacks. */
   private readonly omission: string | null;
   private readonly columns: readonly ColumnField[];
@@ -88,6 +88,11 @@ export class RowFormat {
       struct[field.name] = field.map === null || text === undefined ? value : field.map(value);
     }
     return struct;
+  }
+
+  /** Of a key. A partition can have a wider replica identity than its table, so the row decides. */
+  isMissingFrom(before: Row): boolean {
+    return this.unlogged.length > 0 && this.unlogged.some((index) => before[index] === null);
   }
 
   /** Whether both rows have the same text in these columns. An unchanged TOAST value in `after` is the same. */
@@ -182,12 +187,12 @@ export class RowFormats {
       (name) => table.columns[all.indexOf(name)] ?? [],
     );
     if (columns.length === 0) return null;
-    let deletionLoss: string | null = null;
+    const unlogged: number[] = [];
     const fields = columns.map((column) => {
       const name = fullName(table, column.name);
       if (!column.isIdentity && table.columns.some(({ isIdentity }) => isIdentity)) {
-        deletionLoss = `Key column ${name} is not in the replica identity, so deletes have wrong keys. Set REPLICA IDENTITY FULL`;
-        this.warn(deletionLoss);
+        unlogged.push(table.columns.indexOf(column));
+        this.warn(`Key column ${name} is not in the replica identity, so no delete is sent. Set REPLICA IDENTITY FULL`);
       }
       const field = this.field(table, column);
       // Without the column, different rows would have one key, and compaction would drop some.
@@ -197,7 +202,7 @@ export class RowFormats {
         );
       return field;
     });
-    return Object.assign(this.format(table, fields, "key"), { deletionLoss });
+    return Object.assign(this.format(table, fields, "key"), { unlogged });
   }
 
   private format(

@@ -136,7 +136,10 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
   delete(out: SourceRecord[], before: Row, position: P): void {
     const table = this.fitting(before, null);
     try {
-      if (!this.skips.d) table.pushDelete(out, table.keyOf(before), before, position, position.offset);
+      if (this.skips.d) return;
+      // Its record would have an invented key, such as 0, with which a sink would delete another row.
+      if (table.keys?.isMissingFrom(before)) this.shared.hooks.onUnsentDelete(this.description);
+      else table.pushDelete(out, table.keyOf(before), before, position, position.offset);
     } catch (error) {
       throw this.withPlace(error, position);
     }
@@ -174,9 +177,11 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
     if (!this.skips.c) out.push(this.record(this.keyOf(row), this.envelope("c", null, row, position), position.offset));
   }
 
-  private pushUpdate(out: SourceRecord[], before: Row | null, sent: Row, position: P): void {
+  private pushUpdate(out: SourceRecord[], old: Row | null, sent: Row, position: P): void {
     if (this.skips.u) return;
-    const after = withOldValues(before, sent);
+    const after = withOldValues(old, sent);
+    // An old row without its key would look like a change of the key.
+    const before = old !== null && this.keys?.isMissingFrom(old) ? null : old;
     if (before !== null && this.keys !== null && !this.keys.isUnchanged(before, after)) {
       const [oldKey, newKey] = [this.keys.build(before), this.keys.build(after)];
       // Different texts can be one key: numeric 1.0 and 1.00.
@@ -220,7 +225,6 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
     offset: SourceMap,
     headers?: Header[],
   ): void {
-    if (this.keys?.deletionLoss) this.shared.hooks.onLoss(this.description, this.keys.deletionLoss);
     const value = this.envelope("d", before, null, position);
     const hasTombstone = this.shared.config["tombstones.on.delete"];
     out.push(this.record(key, value, hasTombstone ? (position.offsetBefore ?? offset) : offset, headers));

@@ -60,6 +60,8 @@ function reset(entry: TableReading, ...kept: (keyof TableReading)[]): void {
     if (name !== "schema" && name !== "name" && !kept.includes(name)) delete entry[name];
 }
 
+const UNSENT_DELETE = "a delete was not sent, because the replica identity lacks a key column";
+
 export class TableStates {
   /** Called after each change of an entry. */
   onChange: (entry: TableReading) => void = () => {};
@@ -78,6 +80,8 @@ export class TableStates {
    */
   readonly #unmarkedIds = new Map<string, number>();
   readonly #dropped = new Set<TableReading>();
+  /** The readings that have made no query yet, and so will see all that the stream has passed. */
+  readonly #unstarted = new WeakSet<TableReading>();
   /** Why a reading makes no progress. */
   readonly #delays = new WeakMap<TableReading, string>();
   /** The tables of a snapshot that is under way. It is not stored, because an interrupted one starts again. */
@@ -102,6 +106,7 @@ export class TableStates {
       this.#text = null;
     };
     parts.hooks.onLoss = (table, loss) => this.lost(table, loss);
+    parts.hooks.onUnsentDelete = (table) => this.#unsentDelete(table);
     const ignored = this.#isIgnoring ? { missed: undefined, loss: undefined, isExcluded: undefined } : {};
     for (const entry of tables) this.update(entry, ignored);
     for (const entry of tables) {
@@ -178,6 +183,22 @@ export class TableStates {
     this.update(table, { missed: change });
   }
 
+  /**
+   * A reading removes the row from the copies. One that has started is not begun again, or on a busy table it would
+   * never end. The table then stays incomplete, and gets no more readings for its deletes until the next one is asked for.
+   */
+  #unsentDelete(table: TableName): void {
+    const known = this.get(table);
+    if (known?.missed !== undefined || (known?.work === "rows" && this.#unstarted.has(known))) return;
+    if (isBeingRead(known)) this.suspected(table, UNSENT_DELETE);
+    else this.changed(table, UNSENT_DELETE);
+  }
+
+  /** Call it before a reading asks the database for anything. */
+  started(entry: TableReading): void {
+    this.#unstarted.delete(entry);
+  }
+
   /** A row or a value has not reached the topic. No reading begins, because it would usually lose the same. */
   lost(table: TableName, loss: string): void {
     if (!this.#isIgnoring && this.get(table)?.loss === undefined) this.update(table, { loss });
@@ -241,6 +262,7 @@ export class TableStates {
     if (entry.cause !== cause) this.#parts.context.log("info", `Reading ${qualifiedName(table)} again: ${cause}`);
     reset(entry, "blindSpot", "openKeySchema");
     this.#delays.delete(entry);
+    this.#unstarted.add(entry);
     if (this.marksRecords) this.#unmarkedIds.set(topic, id);
     this.update(entry, { id, work: "rows", tally: newTally(), cause, formerTopic, isUnasked: isUnasked || undefined });
   }

@@ -1,4 +1,4 @@
-/** Finds what keeps changes of captured tables out of the stream, or gives them wrong keys. */
+/** Finds what keeps changes of captured tables out of the stream, or leaves them without keys. */
 import { qualifiedName } from "../change-capture/table-filter.ts";
 import type { BlindSpot } from "../change-capture/tables.ts";
 import { quoteLiteral } from "../postgres/identifiers.ts";
@@ -74,7 +74,7 @@ export async function findBlindSpots(
     },
     {
       tables: config["message.key.columns"] ? [] : await tablesOf(OTHER_IDENTITY_SQL),
-      reason: "its replica identity lacks the primary key, so deletes have wrong keys",
+      reason: "its replica identity lacks the primary key, so deletes and changes of keys do not name their rows",
       remedy: "Set REPLICA IDENTITY DEFAULT or FULL",
     },
   ];

@@ -42,6 +42,16 @@ function withoutGeneratedColumn(capture: Capture): Capture {
   return capture;
 }
 
+/** The log lacks the old primary key of this table, for which Debezium sends 0. */
+function withoutInventedKeys(capture: Capture): Capture {
+  const records = capture["keys.public.indexed"];
+  if (records === undefined) return capture;
+  expect(records.map(({ key }) => key.payload.id)).toEqual([1, 1, 0, 0, 1, 0, 0]);
+  const [read, updated, , , created] = records;
+  created.value.payload.op = "u";
+  return { ...capture, "keys.public.indexed": [read, updated, { ...created, headers: updated.headers }] };
+}
+
 function withLostValues(capture: Capture): Capture {
   for (const [topic, indexes, path, value] of LOST_VALUES.filter(([topic]) => topic in capture)) {
     const [image = "", field = ""] = path.split(".");
@@ -88,7 +98,9 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source writes Debezium's records
     } finally {
       await source.stop();
     }
-    const expected = withoutGeneratedColumn(withMaskedNumbers(withLostValues(recording.get(name))));
+    const expected = withoutGeneratedColumn(
+      withMaskedNumbers(withLostValues(withoutInventedKeys(recording.get(name)))),
+    );
     expect(linesOf(toCapture(records))).toEqual(linesOf(expected));
   });
 });

@@ -246,6 +246,29 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source under migrations", () => 
     expect(resumed.tables).toHaveLength(before.includes("FOR TABLE") ? 2 : 1);
   });
 
+  const OTHER_IDENTITY = `${ROWS}; INSERT INTO t VALUES (0, 0); ALTER TABLE t ALTER v SET NOT NULL, ADD UNIQUE (v);
+    ALTER TABLE t REPLICA IDENTITY USING INDEX t_v_key`;
+
+  test("deletes that lack their key are replaced by one snapshot", async () => {
+    const { db, source } = await start(OTHER_IDENTITY);
+    await db.query("UPDATE t SET v = 9 WHERE id = 3; DELETE FROM t WHERE id IN (1, 2)");
+    expect(phases(await ended(source))).toEqual(["u t 3 undefined", "r t 0 open", "r t 3 last"]);
+    expect(source.warning).not.toContain("a delete");
+  });
+
+  test("a delete that lacks its key does not restart a snapshot that has read rows", async () => {
+    const { db, source } = await start(
+      `${OTHER_IDENTITY}; INSERT INTO t SELECT n, n FROM generate_series(4, 60) n`,
+      AUTO,
+    );
+    await db.query("DELETE FROM t WHERE id = 1");
+    const first = await source.pollUntil((records) => records.length > 0);
+    await db.query("DELETE FROM t WHERE id = 2");
+    const records = [...first, ...(await ended(source))];
+    expect(new Set(records.map((each) => `${each.value.op} ${readingOf(each).id}`)).size).toBe(1);
+    expect(source.warning).toContain("a delete");
+  });
+
   test("tables and columns that join or leave the lists are incomplete", async () => {
     const tables = ["joins", "leaves", "stays", "widens"].map((name) => ROWS.replaceAll(" t ", ` ${name} `));
     const { source, resume } = await start(tables.join(";"), {
