@@ -4,6 +4,7 @@ import type { Setting } from "../../broker/config/static.ts";
 import type { StaticConfig } from "../../broker/config/static-config.ts";
 import { isFormatted, storedNodeId } from "../../broker/identity/data-location.ts";
 import { isBlank, otherFilesIn } from "../../broker/identity/identity.ts";
+import { META_PROPERTIES_FILE } from "../../broker/identity/meta-properties.ts";
 import { readStoredMetadata } from "../../broker/identity/repair/metadata-files.ts";
 import { isLoopback } from "../../common/config/endpoints.ts";
 import { absolutePath } from "../../common/files/paths.ts";
@@ -27,9 +28,10 @@ export function defaultDirectory(disk: Disk, workingDirectory: string): string {
     }
   };
   const names = namesIn(workingDirectory) ?? [];
+  const data = absolutePath("data", workingDirectory);
+  if (namesIn(data)?.includes(META_PROPERTIES_FILE)) return "data";
   if (names.includes(SECOND_DIRECTORY)) return SECOND_DIRECTORY;
   if (!names.includes("data")) return "data";
-  const data = absolutePath("data", workingDirectory);
   const entries = namesIn(data)?.filter((name) => !name.startsWith(".") && name !== "lost+found") ?? [];
   const isOfNode = (name: string): boolean => NODE_ENTRY.test(name);
   // The node refuses a log directory that has lost its `meta.properties`, instead of starting empty beside it.
@@ -55,7 +57,7 @@ export function localDefaults(disk: Disk, file: PlainFile, config: StaticConfig)
   // So does data in `data`, after the file has got an address, or if the node is started from another directory.
   const candidates = hasDirectory
     ? []
-    : ["", file.path.replace(/[^/]*$/, "")].flatMap((parent) => [parent + SECOND_DIRECTORY, `${parent}data`]);
+    : ["", file.path.replace(/[^/]*$/, "")].flatMap((parent) => [`${parent}data`, parent + SECOND_DIRECTORY]);
   const resolve = (path: string): string => absolutePath(path, file.workingDirectory);
   const used = candidates.find((path) => !path.includes(",") && isFormatted(disk, resolve(path)));
   if (used === undefined && has(...NOT_LOCAL)) return [];

@@ -23,6 +23,7 @@ function dataIn(directory, host) {
 const LOCAL = ["localhost:9092", "/shop/data"];
 const BESIDE = ["localhost:9092", "/shop/odradek-data"];
 const filesAt = (...paths) => paths.map((path) => [`/shop/${path}`, bytes("x")]);
+const twoClusters = () => ["data", "odradek-data"].flatMap((name) => dataIn(`/shop/${name}`, "localhost"));
 const AS_APACHE = [":9092", "/tmp/kafka-logs"];
 
 test.each([
@@ -53,6 +54,7 @@ test.each([
   ["num.partitions=3", { files: filesAt("data/orders-0/00000000000000000000.log") }, LOCAL],
   ["num.partitions=3", { files: filesAt("data/node-1/meta.properties") }, LOCAL],
   ["num.partitions=3", { files: dataIn("/shop/odradek-data", "localhost") }, BESIDE],
+  ["num.partitions=3", { files: twoClusters() }, LOCAL],
   ["num.partitions=3", { from: "/home", files: dataIn("/shop/odradek-data", "localhost") }, BESIDE],
 ])("a file with only %s, case %#", (text, { files = [], isContainer = false, from = "/shop" }, expected) => {
   const host = settingsHost(MemoryDisk.holding([["/shop/server.properties", bytes(text)], ...files]), from, {});
@@ -67,4 +69,9 @@ test.each([
 ])("without a file, and with a project's own data folder, the overrides %j give %s", (overrides, expected) => {
   const host = settingsHost(MemoryDisk.holding(filesAt("data/products.csv")), "/shop", {});
   expect(loadSettings({ file: null, overrides }, host).logDirs).toEqual([expected]);
+});
+
+test("without a file, a node stays on its data beside a cluster that was started with --data-dir odradek-data", () => {
+  const host = settingsHost(MemoryDisk.holding(twoClusters()), "/shop", {});
+  expect(loadSettings({ file: null, overrides: [] }, host).logDirs).toEqual(["/shop/data"]);
 });

@@ -24,8 +24,10 @@ export interface EarlierNode {
   readonly topics: number;
 }
 
-const directoryOfStart = (context: ToolContext): string =>
-  context.path(existsSync(context.path(SECOND_DIRECTORY)) ? SECOND_DIRECTORY : "data");
+const directoryOfStart = (context: ToolContext): string => {
+  const exists = (path: string): boolean => existsSync(context.path(path));
+  return context.path(exists(SECOND_DIRECTORY) && !exists(`data/${META_PROPERTIES_FILE}`) ? SECOND_DIRECTORY : "data");
+};
 
 /** Where earlier data would be: in the data directory, or in ./data while that one is empty. */
 export function earlierDirectory(context: ToolContext, { dataDir }: NodeLayout): string {
