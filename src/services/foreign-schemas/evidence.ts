@@ -1,6 +1,6 @@
 /**
- * Decides whether a key or value that begins like a schema id, and decodes with that schema, has one. For 8 bytes that is
- * not enough, because so do many 64-bit numbers. The console runs this too.
+ * Decides whether a key or value that begins like a schema id, and decodes with that schema, has one. For 8 bytes
+ * that is not enough, because many 64-bit numbers do both. The console runs this too.
  */
 import { sourcesOfRetryTopic } from "../../client/retry-topic-names.ts";
 import { originTopicHeaders } from "../masking/dead-letter-headers.ts";

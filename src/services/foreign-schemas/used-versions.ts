@@ -1,6 +1,6 @@
 /**
- * Finds the schemas that a topic's records use although they are in none of its subjects, as in a copy, in a dead-letter
- * topic or under the record name strategy.
+ * Finds the schemas that a topic's records use although they are in none of its subjects, as in a copy, in a
+ * dead-letter topic or under the record name strategy.
  */
 import type { FetchedRecords } from "../../client/requests/fetched-records.ts";
 import { type FramedRecord, schemaKeyOf } from "../../common/schemas/codec/framing.ts";

@@ -185,7 +185,7 @@ export class TableStates {
 
   /**
    * A reading removes the row from the copies. One that has started is not begun again, or on a busy table it would
-   * never end. The table then stays incomplete, and gets no more readings for its deletes until the next one is asked for.
+   * never end. The table then stays incomplete, and its deletes begin no further readings until that is repaired.
    */
   #unsentDelete(table: TableName): void {
     const known = this.get(table);
