@@ -152,6 +152,28 @@ describe.skipIf(!hasPostgres())("a copy of a PostgreSQL table", () => {
     expect([source.warning, sinks.warnings]).toEqual([null, []]);
   });
 
+  test("loses the deleted row, and no other, if the replica identity lacks the key", async () => {
+    const db = await server.createDatabase("identity");
+    await db.query(`CREATE TABLE t (id int PRIMARY KEY, code int NOT NULL UNIQUE);
+      ALTER TABLE t REPLICA IDENTITY USING INDEX t_code_key; INSERT INTO t VALUES (0, 10), (1, 11), (2, 12)`);
+    const source = new RunningSource(db, { "topic.prefix": "identity" });
+    const sinks = new SinkGroup(sinkConnector, { ...sinkSettings(server.jdbcUrl), "delete.enabled": "true" }, 2, 2);
+    cleanups.push(
+      () => source.stop(),
+      () => sinks.stop(),
+    );
+    const settlesAt = (codes) =>
+      until(async () => {
+        for (const record of await source.poll()) sinks.append(record);
+        await sinks.deliver(new Dice(1, "deliver"), true);
+        const rows = await server.query("SELECT code FROM identity_public_t ORDER BY 1").catch(() => null);
+        return rows?.map(({ code }) => code).join() === codes;
+      });
+    await settlesAt("10,11,12");
+    await db.query("DELETE FROM t WHERE id = 1; UPDATE t SET code = 22 WHERE id = 2");
+    await settlesAt("10,22");
+  });
+
   test("a table is described once its commit is visible", async () => {
     const { db, source } = await capture("pending", "SELECT");
     const client = await db.connect();
