@@ -1,8 +1,10 @@
 /** Pages and tails of batches that hold many pages, as librdkafka writes them. */
-import { afterAll, beforeAll, expect, test } from "bun:test";
+import { afterAll, beforeAll, expect, spyOn, test } from "bun:test";
 import { Prng } from "../../../base/prng.ts";
 import { buildBatch } from "../../../protocol/records/builder.ts";
+import { Reservation } from "../../../src/common/http/memory.ts";
 import { Session } from "../../../src/services/http/kafka/session.ts";
+import { Scanner } from "../../../src/services/http/records/scanner.ts";
 import { openTail, startHttpCluster } from "../../harness/http.ts";
 import { until } from "../../harness/wait.ts";
 
@@ -17,6 +19,12 @@ afterAll(async () => {
   expect(cluster.errors).toEqual([]);
 });
 
+async function write(topic, partition, values, codec) {
+  const all = values.map((value) => ({ timestamp: Date.now(), key: null, value: Buffer.from(value) }));
+  const batch = { topic, partition, records: buildBatch(all, { codec }) };
+  await until(async () => typeof (await Session.own(cluster.nodes[0].services, null).write([batch]))[0] === "number");
+}
+
 /** Returns the values of each partition. */
 async function fill(topic, partitions, batches, mark = "") {
   await call("POST /topics", { name: topic, partitions });
@@ -27,9 +35,7 @@ async function fill(topic, partitions, batches, mark = "") {
     const values = Array.from({ length: count }, (_, n) =>
       `${mark}${partition} "${own.length + n}" é`.padEnd(200, "x"),
     );
-    const all = values.map((value) => ({ timestamp: Date.now(), key: null, value: Buffer.from(value) }));
-    const batch = { topic, partition, records: buildBatch(all, { codec }) };
-    await until(async () => typeof (await Session.own(cluster.nodes[0].services, null).write([batch]))[0] === "number");
+    await write(topic, partition, values, codec);
     own.push(...values);
   }
   return written;
@@ -91,4 +97,44 @@ test("a page has no record of an open batch that was purged, or whose topic was 
   await cluster.settled();
   const [written] = await fill("reused", 1, batches, "new");
   expect((await page("reused", "offset=600")).records[0].value).toBe(written[600]);
+});
+
+test("a page compares as many partitions by time if their batches are compressed", async () => {
+  const scanned = [];
+  for (const codec of ["none", "zstd"]) {
+    const [topic, count] = [`wide-${codec}`, codec === "none" ? 10 : 4_500];
+    await fill(
+      topic,
+      12,
+      Array.from({ length: 12 }, (_, partition) => ({ partition, count, codec })),
+    );
+    scanned.push((await page(topic, "from=earliest&limit=10")).scannedRecords);
+  }
+  expect(scanned).toEqual([120, 120]);
+});
+
+test("tails that began to wait while memory was plentiful take small rounds once it is not", async () => {
+  await fill("burst", 1, []);
+  const { round } = Scanner.prototype;
+  const sizes = [];
+  let startedCount = 0;
+  const spy = spyOn(Scanner.prototype, "round").mockImplementation(async function (...args) {
+    startedCount++;
+    const result = await round.apply(this, args);
+    sizes.push(result.records.length);
+    return result;
+  });
+  const hasPlenty = Object.getOwnPropertyDescriptor(Reservation.prototype, "hasPlenty");
+  try {
+    const tail = await openTail(cluster.nodes[0], "/topics/burst/records");
+    await until(() => startedCount > sizes.length);
+    Object.defineProperty(Reservation.prototype, "hasPlenty", { get: () => false });
+    await write("burst", 0, new Array(4_000).fill("x".repeat(200)), "zstd");
+    for (let offset = 0; offset < 4_000; offset++) expect((await tail.next()).data.offset).toBe(offset);
+    tail.close();
+  } finally {
+    Object.defineProperty(Reservation.prototype, "hasPlenty", hasPlenty);
+    spy.mockRestore();
+  }
+  expect(Math.max(...sizes)).toBeLessThan(2_000);
 });

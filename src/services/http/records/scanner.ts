@@ -54,6 +54,8 @@ export interface RoundOptions extends Pick<FetchOptions, "waitMs" | "signal"> {
   readonly countMax: number;
   /** Of each leader's response. The round ends when its records take twice as much memory. */
   readonly bytesMax: number;
+  /** Replaces `bytesMax` while memory is plentiful, which may change during the fetch. */
+  readonly bytesMaxWithPlenty?: number;
   /** Asks each leader for less than `bytesMax`. */
   readonly fetchBytes?: number;
   /** Of all partitions. The ranges move back to the later records, which are never rendered. */
@@ -64,6 +66,7 @@ export interface RoundOptions extends Pick<FetchOptions, "waitMs" | "signal"> {
 
 interface DecodeOptions extends Required<Pick<RoundOptions, "countMax" | "keptMax" | "mayHold">> {
   readonly memoryMax: number;
+  readonly memoryMaxWithPlenty: number;
 }
 
 /** One partition of a round. */
@@ -78,6 +81,7 @@ interface Decoding {
   readonly matches: KeptRecord[];
   /** The batches that matches lie in. */
   readonly decompressed: Uint8Array[];
+  decompressedBytes: number;
 }
 
 /** Decoded in one round, so in one step at most. */
@@ -210,13 +214,14 @@ export class Scanner {
 
   /** Fetches once and advances the ranges. The records count toward the memory budget until `holdOnly`. */
   async round(ranges: readonly Range[], roundOptions: RoundOptions): Promise<Round> {
-    const { countMax, bytesMax, fetchBytes = bytesMax, keptMax = Infinity, mayHold = false, ...wait } = roundOptions;
+    const { countMax, bytesMax, fetchBytes = bytesMax, keptMax = Infinity, mayHold = false } = roundOptions;
+    const { bytesMaxWithPlenty = bytesMax, waitMs, signal } = roundOptions;
     const { memory, slices } = this.work;
     const unread = ranges.filter(({ offset, end }) => offset < end);
     // Only the first partition of a fetch is certain to get a batch, so they take turns.
     const first = this.#rounds++ % Math.max(1, unread.length);
     const ordered = [...unread.slice(first), ...unread.slice(0, first)];
-    const options = { ...wait, maxBytes: fetchBytes, isCommitted: this.#isCommitted };
+    const options = { waitMs, signal, maxBytes: fetchBytes, isCommitted: this.#isCommitted };
     const [next] = ordered;
     const nowMs = this.session.services.clock.ticksMs();
     const resumed = mayHold && next !== undefined ? (this.#openBatches?.take(this.#keyOf(next), nowMs) ?? null) : null;
@@ -230,8 +235,10 @@ export class Scanner {
       for (const each of results.values()) if (!(each instanceof KafkaError)) each.buffers.forEach(free);
       throw outOfMemory();
     }
+    const memoryMax = memory.bytes + 2 * bytesMax;
+    const memoryMaxWithPlenty = memory.bytes + 2 * bytesMaxWithPlenty;
     const round = await slices
-      .run(this.#decode(ordered, results, { countMax, keptMax, mayHold, memoryMax: memory.bytes + 2 * bytesMax }))
+      .run(this.#decode(ordered, results, { countMax, keptMax, mayHold, memoryMax, memoryMaxWithPlenty }))
       .finally(() => memory.set(memory.bytes - fetchedBytes));
     await this.#markTransactions(ranges, round.records);
     const loading = this.#loading;
@@ -268,19 +275,20 @@ export class Scanner {
   *#decode(
     ranges: readonly Range[],
     results: Map<string, FetchedRecords | KafkaError>,
-    { countMax, keptMax, mayHold, memoryMax }: DecodeOptions,
+    { countMax, keptMax, mayHold, memoryMax, memoryMaxWithPlenty }: DecodeOptions,
   ): Steps<Round> {
     const { memory } = this.work;
     const recordsMax = this.scannedRecords + ROUND_RECORDS;
     const bytesMax = this.#scannedBytes + ROUND_BYTES;
     const { filter, regex, text, exactKey, decode } = this.query;
     const isCostly = Boolean(filter || regex || text || exactKey || decode);
+    const round: Decoding = { mayHold, matches: [], decompressed: [], decompressedBytes: 0 };
+    // Held batches do not count, or they would decide how many partitions are compared by time.
     const hasRoom = () =>
       this.scannedRecords < recordsMax &&
       this.#scannedBytes < bytesMax &&
-      memory.bytes < memoryMax &&
+      memory.bytes - round.decompressedBytes < (memory.hasPlenty ? memoryMaxWithPlenty : memoryMax) &&
       this.#loading === null;
-    const round: Decoding = { mayHold, matches: [], decompressed: [] };
     const { matches } = round;
     const parts: Part[] = [];
     const responses: Uint8Array[] = [];
@@ -326,7 +334,7 @@ export class Scanner {
       return { records, hasMore, failure };
     }
     for (let start = 0; start < records.length; yield) start = this.#detachSome(records, start);
-    memory.set(memory.bytes - lengthOf(batches));
+    memory.set(memory.bytes - round.decompressedBytes);
     buffers.forEach(free);
     return { records, hasMore, failure };
   }
@@ -378,11 +386,13 @@ export class Scanner {
   }
 
   /** Whether the decompressed batch counts toward the budget, so that it can wait for the end of the round. */
-  #holds(batch: Uint8Array | null, { decompressed, mayHold }: Decoding): boolean {
+  #holds(batch: Uint8Array | null, round: Decoding): boolean {
+    const { decompressed, mayHold } = round;
     if (batch === null || batch === decompressed.at(-1)) return batch !== null;
     const { memory } = this.work;
     if (!mayHold || !memory.hasPlenty || !memory.tryAdd(batch.buffer.byteLength)) return false;
     decompressed.push(batch);
+    round.decompressedBytes += batch.buffer.byteLength;
     return true;
   }
 

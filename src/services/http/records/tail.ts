@@ -115,8 +115,8 @@ export class Tail {
     const { records, hasMore, failure } = await scanner.round(ranges, {
       countMax: Infinity,
       mayHold: true,
-      fetchBytes: FETCH_BYTES,
-      bytesMax: scanner.work.memory.hasPlenty ? BATCH_ROUND_BYTES : FETCH_BYTES,
+      bytesMax: FETCH_BYTES,
+      bytesMaxWithPlenty: BATCH_ROUND_BYTES,
       waitMs: isLocal ? WAIT_MS : 0,
       signal: scanner.work.signal,
     });
