@@ -1,10 +1,11 @@
 /** Large replays, and the paths from bytes to bytes in `consume` and `produce`, against a plain model. */
-import { afterAll, beforeAll, expect, test } from "bun:test";
+import { afterAll, beforeAll, expect, spyOn, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Prng } from "../../../base/prng.ts";
 import { partitionForKey } from "../../../protocol/partitioner.ts";
 import { buildBatch } from "../../../protocol/records/builder.ts";
+import { Deliveries } from "../../../src/cli/odradek-commands/records/deliveries.ts";
 import { startCommand } from "../../../src/cli/testing/run.ts";
 import { Session } from "../../../src/services/http/kafka/session.ts";
 import { startHttpCluster } from "../../harness/http.ts";
@@ -127,6 +128,45 @@ test("a large replay stops before a record that the target cannot take, and coun
     const said = /([\d,]+)( of [\d,]+)? records (are stored|to)/.exec(stderr)[1];
     expect((await cluster.http[0](`GET /topics/${topic}`)).body.records).toBe(Number(said.replace(",", "")));
   }
+});
+
+/** Runs a replay of `from`, which waits for `change` once some of its records are stored. */
+async function replayDuring(from, to, change, flags = "") {
+  await ok(`topics --create ${to}`);
+  const { results } = Deliveries.prototype;
+  const spy = spyOn(Deliveries.prototype, "results").mockImplementationOnce(async function () {
+    const all = await results.call(this);
+    await change();
+    return all;
+  });
+  return start(`replay ${from} --to ${to} ${flags}`.trim()).finished.finally(() => spy.mockRestore());
+}
+
+async function createAgain(topic) {
+  await cluster.http[0](`DELETE /topics/${topic}`);
+  await cluster.settled();
+  await ok(`topics --create ${topic}`);
+}
+
+test("a large replay says so if its target or its source changes meanwhile", async () => {
+  await fill("changing", 1, new Prng(4));
+  const countOf = async (topic) => (await cluster.http[0](`GET /topics/${topic}`)).body.records;
+  const renewed = await replayDuring("changing", "renewed", () => createAgain("renewed"));
+  expect([renewed.exitCode, renewed.stderr]).toEqual([1, expect.stringContaining("renewed was deleted and created")]);
+
+  const purge = () => cluster.http[0]("POST /topics/changing/purge", { partition: 0, beforeOffset: 90_000 });
+  const purged = await replayDuring("changing", "purged", purge, "--json");
+  const { records, deletedRecords } = JSON.parse(purged.stdout);
+  expect([records, records + deletedRecords]).toEqual([await countOf("purged"), COUNT]);
+  expect(purged.stderr).toContain(`deleted up to ${deletedRecords} records`);
+});
+
+test("a large replay whose source is created again says how many records are stored", async () => {
+  await fill("vanishing", 1, new Prng(5));
+  const { exitCode, stderr } = await replayDuring("vanishing", "partial", () => createAgain("vanishing"));
+  const { records } = (await cluster.http[0]("GET /topics/partial")).body;
+  const message = `created again during the search. ${records.toLocaleString("en")} records are stored.`;
+  expect([exitCode, stderr]).toEqual([1, expect.stringContaining(message)]);
 });
 
 test("consume decodes the records with a schema among stored ones, in their order", async () => {

@@ -52,6 +52,12 @@ export async function requireTopic(client: Client, topic: string): Promise<Topic
   throw new CommandFailed(`Topic ${topic} does not exist.${meant === undefined ? "" : ` Did you mean ${meant}?`}`);
 }
 
+/** Whether the topic has been deleted and created again. One attempt. */
+export async function hasOtherId(client: Client, topic: string, topicId: string): Promise<boolean> {
+  const now = (await client.metadata([topic])).topics[0];
+  return now?.errorCode === 0 && now.topicId !== topicId;
+}
+
 /** With the topic's schemas. The query is checked before `client` is used. Ctrl-C cancels the search. */
 export async function openSearch(
   context: ToolContext,
@@ -108,10 +114,7 @@ async function searchInFormat<Line extends Sized>(
   const { clock } = context.io.ports;
   const scanner = await Scanner.inFormat(format, topic, query, { clock, schemas, sliceMs: SLICE_MS, ...sizes });
   const { topicId, partitions } = await requireTopic(client, topic);
-  const isRecreated = async (): Promise<boolean> => {
-    const now = (await client.retry(() => client.metadata([topic]))).topics[0];
-    return now?.errorCode === 0 && now.topicId !== topicId;
-  };
+  const isRecreated = (): Promise<boolean> => client.retry(() => hasOtherId(client, topic, topicId));
   const step = scanner.step.bind(scanner);
   const partitionCount = partitions.length;
   const limits = parts.limits ?? (partitionCount === 1 ? SINGLE_PARTITION_LIMITS : searchLimits);

@@ -23,12 +23,14 @@ import {
   type ReplayTally,
   replay,
   tallyText,
+  withStoredCount,
 } from "../../../services/replay/replay.ts";
 import type { OutgoingRecord } from "../../../services/replay/target.ts";
 import { CURSOR_PATTERN, offsetsOf, rewound } from "../../../services/search/cursor.ts";
 import type { TopicConfigs } from "../../../services/search/key-deletion.ts";
 import type { CopiedRecord } from "../../../services/search/match-formats.ts";
 import type { Search } from "../../../services/search/search.ts";
+import type { SearchSummary } from "../../../services/search/types.ts";
 import type { ToolContext } from "../../frame/context.ts";
 import { CommandFailed, connectionOptions, jsonOption, type OptionValues, ToolError, tool } from "../../frame/tool.ts";
 import { onInterrupt } from "../../kafka-scripts/console-io/common.ts";
@@ -36,7 +38,7 @@ import { acknowledgedProducer } from "../common/acknowledged-producer.ts";
 import { openTransactionWarner } from "../common/open-transactions.ts";
 import { filterOptions, filterQuery } from "../common/search-filters.ts";
 import { registryOf, registryOptions, schemasOf } from "../common/topic-registry.ts";
-import { filterWarning, findTopic, requireTopic, searchBytes, searchGap } from "../common/topic-search.ts";
+import { filterWarning, findTopic, hasOtherId, requireTopic, searchBytes, searchGap } from "../common/topic-search.ts";
 import { type BulkCopy, copyInBulk } from "./bulk-copy.ts";
 import { Deliveries } from "./deliveries.ts";
 
@@ -93,9 +95,11 @@ export const command = tool({
     const stop = (reason: string): never => {
       throw new CommandFailed(`${reason} ${isDryRun ? "Nothing was sent" : `Sent ${tallyText(tally, to)}`}.`);
     };
+    const readFailure = (cause: unknown): unknown =>
+      isDryRun || tally.stored === 0 ? cause : failureOf(withStoredCount(cause, tally), false);
     if (search !== null) await beginInBulk(client, options, search, { target, options: chosen }, tally);
     let unsent: readonly Position[] = [];
-    for await (const part of search === null ? [file as Part] : partsOf(search, stop)) {
+    for await (const part of search === null ? [file as Part] : partsOf(search, stop, readFailure)) {
       const { records, positions, isLast } = part;
       const storedBefore = tally.stored;
       if (chosen.keepsTimestamps && !options.force) await checkExpiry(client, to, records, stop);
@@ -114,9 +118,9 @@ export const command = tool({
         break;
       }
     }
+    if (!isDryRun && tally.stored > 0) await requireSameTarget(client, target, tally);
     const summary = search?.summary;
-    const unanswered = summary && filterWarning(summary);
-    if (unanswered) context.warn(printable(`${unanswered} Such records are not sent.`));
+    if (summary !== undefined) warnOfUnsent(summary, context);
     const interrupted = signalExitCode() !== null;
     if (source !== null && summary?.stopped === "end" && !interrupted) {
       const endOf = offsetsOf(summary.cursor, source.name, source.topicId);
@@ -126,8 +130,9 @@ export const command = tool({
     const cursor = isDryRun || search === null ? undefined : rewound(search.cursor, unsent);
     if (options.json) {
       const counts = { records, leftOut, withoutFilterResult: summary?.failed?.records ?? 0, unsearchedKeys };
+      const deletedRecords = summary?.deletedRecords;
       const schemas = { ...(subjects.length > 0 && { subjects }), ...(unchecked.length > 0 && { unchecked }) };
-      context.printJson({ to, ...counts, ...schemas, dryRun: isDryRun, interrupted, cursor });
+      context.printJson({ to, ...counts, deletedRecords, ...schemas, dryRun: isDryRun, interrupted, cursor });
     } else {
       context.print(
         `${interrupted ? "Interrupted. " : ""}${isDryRun ? "Would send" : "Sent"} ${tallyText(tally, to)}.`,
@@ -167,11 +172,30 @@ async function beginInBulk(
   });
 }
 
+/** The producer goes on with a new topic of the same name. If the cluster does not answer, the acknowledgements stand. */
+async function requireSameTarget(client: Client, { name, topicId }: Target, { stored }: ReplayTally): Promise<void> {
+  if (!(await hasOtherId(client, name, topicId).catch(() => false))) return;
+  throw new CommandFailed(
+    `Topic ${name} was deleted and created again during the replay. Of the ${counted(stored, "record")} sent, it ` +
+      "has only those that were sent after that.",
+  );
+}
+
+function warnOfUnsent(summary: SearchSummary, context: ToolContext): void {
+  const unanswered = filterWarning(summary);
+  if (unanswered !== null) context.warn(printable(`${unanswered} Such records are not sent.`));
+  if (summary.deletedRecords === undefined) return;
+  const lost = counted(summary.deletedRecords, "record");
+  context.warn(`Retention or a purge has deleted up to ${lost} of the source that the replay had not read yet.`);
+}
+
 function failureOf(cause: Error, isFromFile: boolean): CommandFailed {
   const isOfRegistry = isFromFile && "isRegistryOutage" in cause;
   const remedy = isOfRegistry ? " To send the bytes with the file's schema ids, add --keep-schema-ids." : "";
   return new CommandFailed(cause.message + remedy, { cause });
 }
+
+type Target = BulkCopy["target"] & { readonly topicId: string };
 
 interface Position {
   readonly partition: number;
@@ -220,7 +244,11 @@ async function openSource(
 }
 
 /** Nothing more is sent once a record could not be read, because later records of its key would overtake it. */
-async function* partsOf(search: Search<CopiedRecord>, stop: (reason: string) => never): AsyncGenerator<Part> {
+async function* partsOf(
+  search: Search<CopiedRecord>,
+  stop: (reason: string) => never,
+  readFailure: (cause: unknown) => unknown,
+): AsyncGenerator<Part> {
   let records: CopiedRecord[] = [];
   let length = 0;
   const take = (isLast: boolean): Part => {
@@ -235,9 +263,12 @@ async function* partsOf(search: Search<CopiedRecord>, stop: (reason: string) => 
     length += record.length;
     records.push(record);
   };
-  for await (const found of search.run()) {
+  const rounds = search.run();
+  const next = (): Promise<IteratorResult<CopiedRecord[]>> =>
+    rounds.next().catch((cause: unknown) => Promise.reject(readFailure(cause)));
+  for (let round = await next(); !round.done; round = await next()) {
     try {
-      found.forEach(add);
+      round.value.forEach(add);
     } catch (cause) {
       stop(`A record cannot be sent: ${(cause as Error).message}.`);
     }
@@ -265,23 +296,19 @@ async function checkExpiry(
   );
 }
 
-async function targetOf(
-  client: Client,
-  options: Options,
-  signal: AbortSignal,
-  context: ToolContext,
-): Promise<BulkCopy["target"]> {
+async function targetOf(client: Client, options: Options, signal: AbortSignal, context: ToolContext): Promise<Target> {
   const name = options.to;
   let opened: Promise<RegistryClient | null> | undefined;
   const registry = (): Promise<RegistryClient | null> => {
     opened ??= registryOf(options, context, async () => client, true);
     return opened;
   };
-  const { partitions } = await requireTopic(client, name);
+  const { partitions, topicId } = await requireTopic(client, name);
   const deliveries = new Deliveries(await acknowledgedProducer(client, name, context), name);
   return {
     deliveries,
     name,
+    topicId,
     partitions: partitions.length,
     signal,
     setStatus: (text) => context.progress(text === "" ? null : text),
