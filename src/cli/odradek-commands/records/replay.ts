@@ -172,7 +172,7 @@ async function beginInBulk(
   });
 }
 
-/** The producer goes on with a new topic of the same name. If the cluster does not answer, the acknowledgements stand. */
+/** The producer goes on with a new topic of the same name. Without an answer, the acknowledgements stand. */
 async function requireSameTarget(client: Client, { name, topicId }: Target, { stored }: ReplayTally): Promise<void> {
   if (!(await hasOtherId(client, name, topicId).catch(() => false))) return;
   throw new CommandFailed(

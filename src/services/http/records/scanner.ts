@@ -214,14 +214,14 @@ export class Scanner {
 
   /** Fetches once and advances the ranges. The records count toward the memory budget until `holdOnly`. */
   async round(ranges: readonly Range[], roundOptions: RoundOptions): Promise<Round> {
-    const { countMax, bytesMax, fetchBytes = bytesMax, keptMax = Infinity, mayHold = false } = roundOptions;
-    const { bytesMaxWithPlenty = bytesMax, waitMs, signal } = roundOptions;
+    const { countMax, bytesMax, fetchBytes = bytesMax, keptMax = Infinity, mayHold = false, ...rest } = roundOptions;
+    const { bytesMaxWithPlenty = bytesMax, ...wait } = rest;
     const { memory, slices } = this.work;
     const unread = ranges.filter(({ offset, end }) => offset < end);
     // Only the first partition of a fetch is certain to get a batch, so they take turns.
     const first = this.#rounds++ % Math.max(1, unread.length);
     const ordered = [...unread.slice(first), ...unread.slice(0, first)];
-    const options = { waitMs, signal, maxBytes: fetchBytes, isCommitted: this.#isCommitted };
+    const options = { ...wait, maxBytes: fetchBytes, isCommitted: this.#isCommitted };
     const [next] = ordered;
     const nowMs = this.session.services.clock.ticksMs();
     const resumed = mayHold && next !== undefined ? (this.#openBatches?.take(this.#keyOf(next), nowMs) ?? null) : null;
