@@ -91,23 +91,26 @@ export class Journal {
     for (const log of logs) current.logs.add(log);
     sealBlock(bytes, blockBytes, current.id);
     bytes.fill(0, blockBytes);
-    const written = writeDurably(this.options.disk, current.file, position, bytes).then(
-      () => {
-        this.isWriting = false;
-        assert(current.position === position, "no lap begins in a file while a block is written to it");
-        current.position = position + aligned(blockBytes);
-        current.sizeBytes = Math.max(current.sizeBytes, position + bytes.length);
-        return true;
-      },
-      (error: unknown) => {
-        this.isWriting = false;
-        if (!isDiskFull(error)) throw error;
-        this.onDiskFull();
-        return false;
-      },
-    );
+    const written = this.writeBlock(current, bytes, blockBytes);
     this.writing = written;
     return written;
+  }
+
+  private async writeBlock(into: JournalFile, bytes: Uint8Array, blockBytes: number): Promise<boolean> {
+    const { position } = into;
+    try {
+      await writeDurably(this.options.disk, into.file, position, bytes);
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+      this.onDiskFull();
+      return false;
+    } finally {
+      this.isWriting = false;
+    }
+    assert(into.position === position, "no lap begins in a file while a block is written to it");
+    into.position = position + aligned(blockBytes);
+    into.sizeBytes = Math.max(into.sizeBytes, position + bytes.length);
+    return true;
   }
 
   /** Fsyncs the segments and deletes the journal. No block may be written meanwhile. */
@@ -254,8 +257,9 @@ export function allocate(disk: Disk, length: number): Uint8Array {
   return disk.allocate?.(length) ?? new Uint8Array(length);
 }
 
-async function writeDurably(disk: Disk, file: FileId, position: number, bytes: Uint8Array): Promise<void> {
+/** May also throw. It is not async, which would cost each block another promise and three microtasks. */
+function writeDurably(disk: Disk, file: FileId, position: number, bytes: Uint8Array): Promise<void> {
   if (disk.writeDurably !== undefined) return disk.writeDurably(file, position, bytes);
   disk.write(file, position, [bytes]);
-  await disk.sync(file);
+  return disk.sync(file);
 }

@@ -262,20 +262,21 @@ export class CommitRounds {
   /** Returns whether the journal block is durable. Any disk error but a full disk takes the directory offline. */
   private async write(parts: readonly Part[]): Promise<boolean> {
     const { journal } = this;
+    let segments: Promise<unknown> | null = null;
     try {
       const blockBytes = journal === null ? 0 : this.chooseJournaled(parts, journal);
       const reserved = journal !== null && blockBytes > BLOCK_HEADER_BYTES ? journal.reserve(blockBytes) : 0;
       if (reserved === 0) for (const part of parts) part.token = null;
       this.fill(parts, reserved);
       const logs = parts.filter(({ token }) => token !== null).map(({ log }) => log);
-      const [block, segments] = await Promise.allSettled([
-        reserved > 0 && journal?.write(this.buffer.subarray(0, reserved), blockBytes, logs),
-        this.writeSegments(parts),
-      ]);
-      if (block.status === "rejected") throw block.reason;
-      if (segments.status === "rejected") throw segments.reason;
-      return block.value === true;
+      const block = reserved > 0 && journal?.write(this.buffer.subarray(0, reserved), blockBytes, logs);
+      segments = this.writeSegments(parts);
+      const isJournaled = (await block) === true;
+      const failure = await segments;
+      if (failure !== null) throw failure;
+      return isJournaled;
     } catch (error) {
+      if (segments !== null) await segments; // another thread may still use the round's files and memory
       this.options.failed(error);
       return false;
     }
@@ -306,9 +307,10 @@ export class CommitRounds {
 
   /**
    * Writes the parts to their segment files, on another thread if the disk offers one. That thread also starts the
-   * writeback of the files that will be fsynced after the round.
+   * writeback of the files that will be fsynced after the round. Resolves to the failure, or null. It never rejects,
+   * because the round first waits for the journal.
    */
-  private async writeSegments(parts: readonly Part[]): Promise<void> {
+  private async writeSegments(parts: readonly Part[]): Promise<unknown> {
     const written: Part[] = [];
     const writes: FileWrite[] = [];
     try {
@@ -332,6 +334,9 @@ export class CommitRounds {
         else if (failure !== null) throw failure;
         else segment.gathered.written(end);
       }
+      return null;
+    } catch (error) {
+      return error;
     } finally {
       for (const { segment } of written) segment.file.unpin();
     }
