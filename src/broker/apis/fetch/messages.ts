@@ -57,9 +57,11 @@ export function targetsOf(
 }
 
 export function forgottenOf(request: FetchRequest): PartitionName[] {
-  return request.forgottenTopicsData.flatMap(({ topic, topicId, partitions }) =>
-    partitions.map((partition) => ({ topic, topicId, partition })),
-  );
+  const names: PartitionName[] = [];
+  for (const { topic, topicId, partitions } of request.forgottenTopicsData) {
+    for (const partition of partitions) names.push({ topic, topicId, partition });
+  }
+  return names;
 }
 
 /** Consecutive partitions of one topic share an entry. The partition order is preserved. */

@@ -197,7 +197,7 @@ export class FetchSessions {
     }
     session.size = session.partitions.size;
     session.epoch = nextEpoch(session.epoch);
-    return incremental(session, targetsOf(session, nameOf), () => this.forget(session.id));
+    return new IncrementalFetch(session, targetsOf(session, nameOf), () => this.forget(session.id));
   }
 
   private create<A extends PartitionResponse>(
@@ -297,36 +297,63 @@ const sessionless = (targets: readonly FetchTarget[]): FetchContext => ({
   end: () => {},
 });
 
-function incremental(session: Session, targets: readonly FetchTarget[], forget: () => void): FetchContext {
-  const { epoch, partitions } = session;
-  let sessionId = session.id;
-  // A second request may have used the session while this one was parked.
-  const empty = (): FetchReply<never> => {
-    return { error: session.epoch === epoch ? "NONE" : "INVALID_FETCH_SESSION_EPOCH", sessionId, reads: [] };
-  };
-  return {
-    targets,
-    hasIdle: partitions.hasIdle,
-    pace: session.pace,
-    onWake: (listener) => {
-      partitions.onWake = listener;
-    },
-    sort: (some) => partitions.sort(some),
-    reply: (reads, idleCheck = neverIdle) => {
-      if (session.epoch !== epoch) return empty();
-      partitions.onWake = null;
-      return { error: "NONE", sessionId, reads: reads.filter((each) => partitions.mustSend(each, idleCheck)) };
-    },
-    preview: (reads) => (session.epoch === epoch ? reads.filter((each) => partitions.hasNews(each)) : []),
-    withhold: () => {
-      if (session.epoch === epoch) partitions.onWake = null;
-      return empty();
-    },
-    end: () => {
-      forget();
-      sessionId = INVALID_SESSION_ID;
-    },
-  };
+/** A request that continues its session, as nearly every fetch does. */
+class IncrementalFetch implements FetchContext {
+  readonly targets: readonly FetchTarget[];
+  readonly hasIdle: boolean;
+  readonly pace: FollowerPace | null;
+  private readonly session: Session;
+  private readonly forget: () => void;
+  private readonly epoch: number;
+  private sessionId: number;
+
+  constructor(session: Session, targets: readonly FetchTarget[], forget: () => void) {
+    this.targets = targets;
+    this.hasIdle = session.partitions.hasIdle;
+    this.pace = session.pace;
+    this.session = session;
+    this.forget = forget;
+    this.epoch = session.epoch;
+    this.sessionId = session.id;
+  }
+
+  /** False if a second request has used the session while this one was parked. */
+  private get isLatest(): boolean {
+    return this.session.epoch === this.epoch;
+  }
+
+  onWake(listener: WakeListener): void {
+    this.session.partitions.onWake = listener;
+  }
+
+  sort(targets: FetchTarget[]): void {
+    this.session.partitions.sort(targets);
+  }
+
+  reply<A extends PartitionResponse>(
+    reads: readonly PartitionRead<A>[],
+    idleCheck: IdleCheck<A> = neverIdle,
+  ): FetchReply<A> {
+    if (!this.isLatest) return this.withhold();
+    const { partitions } = this.session;
+    partitions.onWake = null;
+    const sent = reads.filter((each) => partitions.mustSend(each, idleCheck));
+    return { error: "NONE", sessionId: this.sessionId, reads: sent };
+  }
+
+  preview<A extends PartitionResponse>(reads: readonly PartitionRead<A>[]): readonly PartitionRead<A>[] {
+    return this.isLatest ? reads.filter((each) => this.session.partitions.hasNews(each)) : [];
+  }
+
+  withhold(): FetchReply<never> {
+    if (this.isLatest) this.session.partitions.onWake = null;
+    return { error: this.isLatest ? "NONE" : "INVALID_FETCH_SESSION_EPOCH", sessionId: this.sessionId, reads: [] };
+  }
+
+  end(): void {
+    this.forget();
+    this.sessionId = INVALID_SESSION_ID;
+  }
 }
 
 /** A partition that is listed twice is read once, with its last entry. */
