@@ -77,7 +77,9 @@ export class Fetcher {
     this.logs = new FollowerLogs(options, {
       drop: (followed) => this.drop(followed),
       workFinished: () => {
-        if (!this.gathering || this.logs.busy.size === 0) this.stepSoon();
+        if (!this.gathering) this.stepSoon();
+        // No other partition is left to wait for, so the fetch need not wait for the end of the turn either.
+        else if (this.logs.busy.size === 0 && !this.stepScheduled) this.step();
       },
     });
   }
