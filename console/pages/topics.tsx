@@ -65,7 +65,7 @@ const columns: Column<TopicSummary>[] = [
     cell: (topic) => byteRate(topic.bytesOutPerSecond),
   },
   {
-    title: "Groups",
+    title: "Groups with offsets",
     class: "number optional",
     sort: "groups",
     cell: ({ name, groups }) =>

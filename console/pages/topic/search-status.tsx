@@ -1,7 +1,7 @@
 /** How far a search has come, what it could not read, and what an empty list means. */
 import type { JSX } from "preact";
 import type { SearchSummary } from "../../../src/services/search/types.ts";
-import { bytes, plural, recentTime } from "../../lib/format.ts";
+import { plural, recentTime } from "../../lib/format.ts";
 import type { Progress } from "../../lib/search.ts";
 import { Empty, Meter, Notice } from "../../ui/layout.tsx";
 import type { RecordQuery } from "./record-query.ts";
@@ -12,10 +12,15 @@ const PARTITIONS_NAMED_MAX = 10;
 const shareOf = ({ scannedOffsets, totalOffsets }: Progress): number =>
   totalOffsets === 0 ? 1 : scannedOffsets / totalOffsets;
 
-/** The size of an unread partition may be unknown, and so is the share then. */
+/**
+ * The size of an unread partition may be unknown, and so is the share then. Before its end a search has read records
+ * beyond those that it has covered, and it counts bytes by whole batches, so neither figure goes with the share.
+ */
 export function scannedText(progress: Progress, hasUnread = false): string {
-  const share = hasUnread ? "" : `, ${Math.floor(100 * shareOf(progress))}%`;
-  return `${plural(progress.scannedRecords, "record")} (${bytes(progress.scannedBytes)}${share})`;
+  const records = plural(progress.scannedRecords, "record");
+  if (hasUnread) return records;
+  const share = shareOf(progress);
+  return share < 1 ? `${Math.floor(100 * share)}%` : `${records} (100%)`;
 }
 
 interface StatusProps {

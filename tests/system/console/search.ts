@@ -45,7 +45,7 @@ export function searchFlows(site: () => Site, bootstrap: () => string): void {
       await screenshots(page, "key");
       await find(page, "Expression", 'value.id == 21 && value.country == "DE"');
       if (isLong) {
-        await sees(page, /, [1-9]\d%\)/);
+        await sees(page, /searched [1-9]\d%/);
         await screenshots(page, "running");
         await button(page, "Stop").click();
         await sees(page, "No match in what was read");
@@ -90,9 +90,26 @@ export function searchFlows(site: () => Site, bootstrap: () => string): void {
       await page.route("**/search?*text=*", (route) => route.fulfill({ body: `${JSON.stringify({ summary })}\n` }));
       await find(page, "Text", "anything else");
       await sees(page, "Partition 1 could not be read");
-      await sees(page, /searched 5 records \(5 B\)$/);
+      await sees(page, /searched 5 records$/);
       await counts(page.getByText("No records match"), 0);
     }));
+
+  test("a search that ends inside a batch shows only the share that it covered", async () => {
+    const records = Array.from({ length: 200 }, (_, n) => ({ value: `line ${n}` }));
+    await site().createTopic("one-batch", 1, records);
+    await withPage(`${site().url}/topics/one-batch?text=line&from=oldest`, async (page) => {
+      await sees(page, /^50 records, oldest first · searched 25%$/);
+      await page.goto("/topics/one-batch?text=line");
+      await sees(page, /^50 records, newest first · searched 25%$/);
+      await find(page, "Text", "line 199");
+      await sees(page, /^1 record, newest first · searched 200 records \(100%\)$/);
+    });
+  });
+
+  test("the list of topics says which groups it counts", () =>
+    withPage(`${site().url}/topics`, (page) =>
+      page.getByRole("columnheader", { name: "Groups with offsets" }).waitFor(),
+    ));
 
   test("dead letters are decoded and marked, exported, imported and sent to another topic", async () => {
     const letters = [
