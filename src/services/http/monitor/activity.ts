@@ -33,6 +33,8 @@ export interface GroupReport extends TotalLag {
   readonly verdict: Verdict;
   /** Of the offsets at the time of the verdict. Not in the report of a topic's readers. */
   readonly offsetSum?: number;
+  /** How many offsets that sum has. */
+  readonly partitionCount?: number;
 }
 
 export interface Activity {
@@ -115,6 +117,7 @@ function* groupsOf(_: Services, monitor: Monitor, ids: readonly string[]): Repor
       topics: topicsIn(progress),
       verdict,
       offsetSum: offsetSumOf(partitions),
+      partitionCount: partitions.length,
       ...totalLag(partitions),
     });
   });

@@ -77,6 +77,13 @@ test("a stall ends as soon as its offset moves", () => {
   expect(states).toEqual(["stalled", "unknown", "keeping-up"]);
 });
 
+test("a verdict does not hold once another partition has an offset", () => {
+  const before = [563, 570, 25];
+  const stateWith = (...partitions) =>
+    currentVerdict({ state: "keeping-up", stall: null }, lagsOf(partitions), 563, 1).state;
+  expect([stateWith(before), stateWith(before, [0, 49, 150])]).toEqual(["keeping-up", "unknown"]);
+});
+
 test("a record that arrives after a long silence is no backlog", () => {
   expect(statesOf(verdicts(300, (time) => [[7, time < 300 ? 7 : 8, 2]]))).toEqual(["keeping-up"]);
 });

@@ -109,9 +109,14 @@ function trendOf(samples: readonly Sample[]): Verdict {
 
 /**
  * A verdict is up to half a minute old, and `lags` are fresh. It no longer holds if the offsets were moved back since
- * they added up to `measuredOffsetSum`, or if a lag has become unknown.
+ * they added up to `measuredOffsetSum`, if more partitions have one, or if a lag has become unknown.
  */
-export function currentVerdict(measured: Verdict, lags: readonly PartitionLag[], measuredOffsetSum = 0): Verdict {
+export function currentVerdict(
+  measured: Verdict,
+  lags: readonly PartitionLag[],
+  measuredOffsetSum = 0,
+  measuredPartitions = Infinity,
+): Verdict {
   const { stall } = measured;
   if (lags.length === 0) return plainVerdict("unknown");
   const isStill = lags.some(
@@ -120,6 +125,10 @@ export function currentVerdict(measured: Verdict, lags: readonly PartitionLag[],
   );
   if (isStill) return measured;
   if (isCurrent(lags)) return plainVerdict("keeping-up");
-  const holds = stall === null && offsetSumOf(lags) >= measuredOffsetSum && lags.every(({ lag }) => lag !== null);
+  const holds =
+    stall === null &&
+    offsetSumOf(lags) >= measuredOffsetSum &&
+    lags.length <= measuredPartitions &&
+    lags.every(({ lag }) => lag !== null);
   return holds ? measured : plainVerdict("unknown");
 }

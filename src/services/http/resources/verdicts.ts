@@ -56,6 +56,7 @@ export async function verdictsOf(
   const byId = new Map(reports.flatMap((report) => report.groups ?? []).map((group) => [group.id, group]));
   return (groupId, lags) => {
     const report = byId.get(groupId);
-    return currentVerdict(visibleVerdict(session, groupId, report, stalls), lags, report?.offsetSum);
+    const measured = visibleVerdict(session, groupId, report, stalls);
+    return currentVerdict(measured, lags, report?.offsetSum, report?.partitionCount);
   };
 }
