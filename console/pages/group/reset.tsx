@@ -72,6 +72,11 @@ export function Reset({ group }: { group: Group }): JSX.Element {
         {form.to === "offset" && <Input label="Offset" name="value" type="number" min={0} required />}
         {form.to === "shift" && <Input label="Records; negative goes back" name="value" type="number" required />}
       </div>
+      {form.to === "previous" && (
+        <Notice tone="neutral" title="This restores only the offsets that a reset last replaced.">
+          A partition that had no offset keeps its new one.
+        </Notice>
+      )}
       {plan !== null && (
         <Card title="Preview" actions={<span class="muted">{effectOf(plan)}</span>}>
           <Table

@@ -160,6 +160,9 @@ export function jobs(site: () => Site, worker): void {
       await button(page, "Preview").click();
       await submit(page, "Apply reset");
       await sees(page, "It has no lag.");
+      await button(page, "Reset offsets").click();
+      await field(page, "Move to").selectOption("previous");
+      await sees(dialog(page), "A partition that had no offset keeps its new one.");
     });
     const [{ partitions }] = await admin.fetchOffsets({ groupId: "growing", topics: ["grown"] });
     expect(partitions.map(({ offset }) => offset).sort()).toEqual(["1", "100"]);
