@@ -49,15 +49,16 @@ export async function lossBy(
 
 const GROUPS_NAMED_MAX = 5;
 
+/** The preview has neither the records that expire later, nor the groups without an offset in the topic. */
 function effectText(preview: RetentionPreview | null): string {
   if (preview === null) return "Whether groups would lose unread records could not be checked.";
   const { groups, hasAllGroups } = preview;
   const losses = groups
     .slice(0, GROUPS_NAMED_MAX)
-    .map(({ id, records }) => `Group ${id} would lose up to ${plural(records, "unread record")}.`);
+    .map(({ id, records }) => `Group ${id} would lose up to ${plural(records, "unread record")} now.`);
   if (groups.length > losses.length) losses.push(`So would ${plural(groups.length - losses.length, "more group")}.`);
   if (!hasAllGroups) losses.push("Not all groups could be checked.");
-  return losses.join(" ") || "No group would lose unread records.";
+  return [...losses, "Any group loses the records that it does not read in time."].join(" ");
 }
 
 async function topicLoss(path: string, { cause, beyond }: Threat, retentionMs: number | null): Promise<string | null> {

@@ -183,15 +183,18 @@ function offsetColumns({ offsets, members }: Group): Column<GroupOffset>[] {
   const lagMax = offsets.reduce((max, { lag }) => Math.max(max, lag ?? 0), 1);
   const clients = new Map(members.map(({ id, clientId }) => [id, clientId]));
   const nextRecords = ({ topic, partition, offset }: GroupOffset): string =>
-    topicUrl(topic, { partition, from: "offset", at: offset ?? 0 });
+    topicUrl(topic, { partition, from: "offset", at: offset });
   return [
     {
       title: "Partition",
-      cell: (each) => (
-        <a href={nextRecords(each)} title="Show the records that the group reads next">
-          {partitionName(each)}
-        </a>
-      ),
+      cell: (each) =>
+        each.offset === null ? (
+          partitionName(each)
+        ) : (
+          <a href={nextRecords(each)} title="Show the records from the group's offset on">
+            {partitionName(each)}
+          </a>
+        ),
     },
     { title: "Client", class: "clip optional", cell: ({ memberId }) => clients.get(memberId ?? "") ?? UNKNOWN },
     { title: "Offset", class: "number optional", cell: ({ offset }) => (offset === null ? "none" : count(offset)) },

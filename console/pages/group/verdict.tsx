@@ -62,7 +62,7 @@ export function VerdictNotice({ group }: { group: Group }): JSX.Element | null {
         <Notice tone="neutral" title="No verdict yet.">
           {group.lag === null
             ? "The end of a partition is not known."
-            : "It needs two commits, the last of them within 90 seconds."}
+            : "It needs two recent measurements of the same partitions, with a commit between them."}
         </Notice>
       );
   }

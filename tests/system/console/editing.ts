@@ -157,7 +157,17 @@ export function editingFlows(site, worker) {
 
   test("a retention that deletes records says how many, and asks", async () => {
     await site().createTopic("kept", 1, [{ value: "a" }, { value: "b" }]);
+    await site().admin.setOffsets({ groupId: "keeper", topic: "kept", partitions: [{ partition: 0, offset: "1" }] });
     await withPage(`${site().url}/topics/kept?tab=settings`, async (page) => {
+      // The unread record is too young to be deleted now.
+      await button(page, "Edit retention.ms").click();
+      await field(page, "Value").fill("10min");
+      await page.keyboard.press("Enter");
+      await sees(
+        dialog(page),
+        "of 2 now or within an hour. Any group loses the records that it does not read in time.",
+      );
+      await button(dialog(page), "Cancel").click();
       await button(page, "Edit retention.ms").click();
       await field(page, "Value").fill("2d");
       await submit(page, "Save");
@@ -166,7 +176,7 @@ export function editingFlows(site, worker) {
       await field(page, "Value").fill("7");
       await page.keyboard.press("Enter");
       await sees(dialog(page), "kept for 7 ms. That deletes up to 2 records of 2");
-      await sees(dialog(page), "No group would lose unread records.");
+      await sees(dialog(page), "Group keeper would lose up to 1 unread record now.");
       expect(await button(page, "Save and delete records").isDisabled()).toBe(true);
       await field(page, "Type the setting's name to confirm").fill("retention.ms");
       await submit(page, "Save and delete records");

@@ -153,6 +153,7 @@ export function jobs(site: () => Site, worker): void {
       await rows(page, /^growing/).click();
       await rows(region(page, "Offsets"), /^grown-1.*none100–/).waitFor();
       await sees(page, "No offset in 1 partition.");
+      expect(await region(page, "Offsets").getByRole("link").allInnerTexts()).toEqual(["grown-0"]);
       await sees(page.locator(".stats"), /^Lag in records0$/);
       await counts(page.getByText("It has no lag."), 0);
       await button(page, "Reset offsets").click();
