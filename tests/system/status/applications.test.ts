@@ -169,6 +169,8 @@ test("a queue's job that keeps failing is named by status, lag and the group's v
   expect(await admin.untilFinding("queue-held-up")).toMatchObject({ subject: "jobs" });
   expect((await ok("lag jobs")).stderr).toMatch(/"jobs", the job at offset 0 of uploads-0 .*delivery.count.limit=5/);
   const stalled = { state: "stalled", stall: { topic: "uploads", offset: 0 } };
+  // The node keeps its overview for five seconds, so it may still have that of an earlier test.
+  await until(async () => (await get("/groups/jobs")).verdict.state === "stalled", 200);
   expect(await get("/groups/jobs")).toMatchObject({ type: "share", verdict: stalled });
   await ok("configs --alter --group jobs --add-config share.delivery.count.limit=5");
   await untilGone("queue-held-up");
