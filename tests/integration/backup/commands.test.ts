@@ -702,7 +702,6 @@ test("a principal that may only read gets a backup that says what it lacks, and 
     const { topics, problems } = await backUp(options);
     expect(topics).toMatchObject([{ name: "t", partitions: [{ endOffset: 1 }] }]);
     expect(problems.map((each) => each.split(":")[0])).toEqual([
-      "The schemas are missing",
       "The ACLs are missing",
       "The quotas are missing",
       "The topic policies and masking rules are missing",

@@ -144,10 +144,16 @@ async function readExtras(client: Client, { users, hasDynamicSettings }: Extras,
   };
 }
 
-/** The list of all topics leaves out those that the principal may not describe, without an error. */
+/** A principal that may describe this topic has rights on topics of any name. */
+const ANY_TOPIC = "any-topic-7f3c9d1e";
+
+/**
+ * The list of all topics leaves out those that the principal may not describe, without an error. A principal that is
+ * limited to some topics gets no report: its backup is meant to be partial, and the cluster may have no schemas.
+ */
 async function reportHiddenSchemas(client: Client, { topics }: ClusterTopics, filter: TopicFilter, problems: string[]) {
   if (filter.exclude?.matches(SCHEMAS_TOPIC) || topics.some(({ name }) => name === SCHEMAS_TOPIC)) return;
-  if (!(await isTopicDenied(client, SCHEMAS_TOPIC))) return;
+  if ((await isTopicDenied(client, ANY_TOPIC)) || !(await isTopicDenied(client, SCHEMAS_TOPIC))) return;
   problems.push(
     `The schemas are missing: reading them needs Read on ${SCHEMAS_TOPIC}. An application's preset without --prefix ` +
       "hides that topic and Connect's, even from the preset backup, so give the backup a user of its own. " +
