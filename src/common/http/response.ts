@@ -6,8 +6,8 @@ import type { Steps } from "../../../base/slices.ts";
 import type { RequestWork } from "./work.ts";
 
 /**
- * Short pieces of text. One that is in UTF-8 already need be valid only until the next is asked for. An empty string
- * only marks a place where rendering may be suspended.
+ * The parts of a response body, as strings or as UTF-8. Bytes are copied at once, so the generator may reuse their
+ * buffer. An empty string only marks a place where rendering may be suspended.
  */
 export type Pieces = Generator<string | Uint8Array, void, void>;
 
@@ -16,7 +16,7 @@ const CHUNK_BYTES = 32 << 10;
 const LARGE_CHUNK_BYTES = 128 << 10;
 const LARGE_CHUNK_MEMORY_BYTES = 4 * LARGE_CHUNK_BYTES;
 const ITEMS_PER_PIECE = 100;
-/** One chunk, and the socket's copy: it can end with a piece of 48 KiB. To be reserved by whoever sends pieces. */
+/** The caller reserves this much for one chunk and the socket's copy of it. A chunk can exceed its size by 48 KiB. */
 export const CHUNK_MEMORY_BYTES = 192 << 10;
 
 /** With the status and headers that the reply has. A short response gets a Content-Length. */
@@ -68,7 +68,7 @@ export async function writePieces(response: ServerResponse, work: RequestWork, p
   }
 }
 
-/** Its last chunk has been sent, so the next one of any response can use its memory. */
+/** The buffer of a chunk that has been sent. The next chunk of any response reuses it. */
 let spare: ByteSink | null = null;
 
 function recycle(chunk: ByteSink): void {
