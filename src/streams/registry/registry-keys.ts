@@ -7,7 +7,7 @@ import { originOf } from "./origins.ts";
 import type { RegistryValues } from "./registry-values.ts";
 import { type KeyEncoder, refusingRenamed } from "./renamed-fields.ts";
 import type { SchemaVersion } from "./schema-version.ts";
-import { includesId, type Output, type TopicSchemas } from "./topic-schemas.ts";
+import { includesId, type Output, subjectOf, type TopicSchemas } from "./topic-schemas.ts";
 
 export class RegistryKeys {
   readonly #topics: TopicSchemas;
@@ -18,6 +18,8 @@ export class RegistryKeys {
   readonly #stableEncodings = new Derived<KeyEncoder | null>();
   /** By internal topic: the versions of each subject that its keys may come from. */
   readonly #lineages = new Derived<SchemaVersion[][]>();
+  /** By subject of an internal topic, or of a table's topic: the versions in which keys have been encoded, by id. */
+  readonly #usedVersions = new Map<string, Map<number, SchemaVersion>>();
 
   constructor(topics: TopicSchemas, values: RegistryValues<unknown>) {
     this.#topics = topics;
@@ -69,9 +71,13 @@ export class RegistryKeys {
     const related = valueInputs.filter((all) => includesId(all, first.id) || includesId(all, chosen.id));
     const isResolved = this.#topics.reader !== null && chosen.schema.schemaType === "AVRO";
     const encoding = this.#keyEncoding(first, [chosen, ...own, ...(isResolved ? [] : related.flat())]);
-    const encoder = isInternal ? refusingRenamed(encoding, this.#topics) : encoding;
+    const encoder = isInternal ? refusingRenamed(encoding, this.#topics, this.#usedIn(subject)) : encoding;
     const encodeAsValue = valueKeyEncoder(valueInputs);
     return (key) => this.#encodeOrResolve(encoder, key) ?? encodeAsValue(key);
+  }
+
+  #usedIn(subject: string): Map<number, SchemaVersion> {
+    return this.#usedVersions.getOrInsertComputed(subject, () => new Map());
   }
 
   #encodeOrResolve(encoding: KeyEncoder, key: JsonValue): Uint8Array | null {
@@ -120,7 +126,8 @@ export class RegistryKeys {
       const first = this.#topics.producersSchema(topic);
       if (first === undefined) return null;
       this.#topics.keepProducersSchema(topic, first);
-      return refusingRenamed(this.#keyEncoding(first, [], this.#topics.exampleKeys.get(topic)), this.#topics);
+      const used = this.#usedIn(subjectOf(topic, true)).set(first.id, first);
+      return refusingRenamed(this.#keyEncoding(first, [], this.#topics.exampleKeys.get(topic)), this.#topics, used);
     });
     return encoding?.encode(key) ?? null;
   }

@@ -150,11 +150,6 @@ export class TopicSchemas {
     ]);
   }
 
-  /** The schemas of the keys that the application has read. */
-  seenKeyVersions(): SchemaVersion[] {
-    return this.relatives().flatMap((each) => [...each.#seenKeys.values()].flatMap((seen) => [...seen]));
-  }
-
   /** For each topic that the application reads: the versions of its values. */
   valueInputs(): SchemaVersion[][] {
     return this.relatives().flatMap((each) =>

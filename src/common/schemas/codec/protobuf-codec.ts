@@ -54,6 +54,11 @@ export class ProtobufCodec implements SchemaCodec {
     return this.at(indexes);
   }
 
+  /** `fullName` is that of one of its codecs. */
+  messageType(fullName: string): ProtobufMessage {
+    return this.#schema.types.get(fullName) as ProtobufMessage;
+  }
+
   /**
    * Validates a payload, and checks that its values are few enough to be held in memory. With `isLenient`, it passes
    * what a parser keeps without interpreting it. @throws PayloadError

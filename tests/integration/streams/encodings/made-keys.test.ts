@@ -6,7 +6,7 @@ import { describe, expect, test } from "bun:test";
 import { modelTest, stepsOf } from "../../../../base/testing/model.ts";
 import { RecordEncoder } from "../../../../src/common/schemas/codec/record-encoder.ts";
 import { typedTopic } from "../../../../src/lib/typed-topic.ts";
-import { Serdes, StreamsBuilder } from "../../../../src/streams/index.ts";
+import { JoinWindows, Serdes, StreamsBuilder } from "../../../../src/streams/index.ts";
 import { MemoryCluster } from "./memory-cluster.ts";
 import { memoryRegistry } from "./memory-registry.ts";
 import { schemaOf } from "./schemas.ts";
@@ -139,64 +139,121 @@ test("a key from inside a value keeps its count when it gains a field, and when 
   expect(rows.sort()).toEqual(Array.from({ length: 8 }, (_, id) => [BigInt(id), 3]));
 });
 
-describe("producers rename a field of the key, with an alias", () => {
-  const keyWith = (field) => ({
+describe("producers rename a field of the key", () => {
+  const avro = (name, more) => ({
+    name,
     schemaType: "AVRO",
-    schema: JSON.stringify({ type: "record", name: "Key", fields: [{ ...field, type: "string" }] }),
+    schema: JSON.stringify({ type: "record", name: "Key", fields: [{ name, ...more, type: "string" }] }),
   });
-  const [id, customer] = [keyWith({ name: "id" }), keyWith({ name: "customer", aliases: ["id"] })];
+  const protobuf = (name) => ({
+    name,
+    schemaType: "PROTOBUF",
+    schema: `syntax = "proto3"; message Key { string ${name} = 1; }`,
+  });
+  const definitionOf = ({ name: _, ...definition }) => definition;
+  const schemas = {
+    "with an Avro alias": [avro("id"), avro("customer", { aliases: ["id"] })],
+    "with its Protobuf number": [protobuf("id"), protobuf("customer")],
+  };
   /** With the later schema as the option. */
   const RESTART = "restart";
+  const countOf = (stream) => stream.groupByKey().count().toStream();
+  const named = (name) => (builder, keySerde) =>
+    builder
+      .stream("in", { keySerde })
+      .selectKey((key) => ({ [name]: key.id ?? key.customer }))
+      .groupByKey({ keySerde })
+      .count()
+      .toStream();
   const programs = {
-    count: (builder, keySerde) => builder.stream("in", { keySerde }).groupByKey().count().toStream(),
+    count: (builder, keySerde) => countOf(builder.stream("in", { keySerde })),
     table: (builder, keySerde) => builder.table("in", { keySerde, store: "rows" }).toStream().mapValues(Number),
     forward: (builder, keySerde) => builder.stream("in", { keySerde }).mapValues(Number),
+    earlierName: named("id"),
+    laterName: named("customer"),
+    twoCounts: (builder, keySerde) =>
+      countOf(builder.stream("in", { keySerde })).merge(countOf(builder.stream("other", { keySerde }))),
+    lookup: (builder, keySerde) =>
+      builder.stream("in", { keySerde }).leftJoin(builder.table("other", { keySerde }), (_, row) => Number(row)),
+    join: (builder, keySerde) =>
+      builder
+        .stream("in", { keySerde })
+        .join(builder.stream("other", { keySerde }), () => 1, JoinWindows.ofTimeDifferenceWithNoGrace(1_000)),
   };
 
-  /** Produces one record with each schema of `written`. Resolves with the values of the output's rows. */
-  async function run(program, own, registered, written) {
+  /**
+   * Produces one record with each schema of `written`, after one with the schema `other` to the topic of that name.
+   * Resolves with the values of the output's rows.
+   */
+  async function run(program, own, registered, written, other = null) {
     const [registry, cluster] = [memoryRegistry(), new MemoryCluster(1)];
     using _ = { [Symbol.dispose]: registry.stop };
-    for (const each of registered) registry.register("in-key", each);
+    for (const each of registered) registry.register("in-key", definitionOf(each));
+    if (other !== null) registry.register("other-key", definitionOf(other));
     const start = (option) => {
       const builder = new StreamsBuilder();
-      const keySerde = Serdes.SchemaRegistry({ url: registry.url, ...option });
+      const keySerde = Serdes.SchemaRegistry({ url: registry.url, ...definitionOf(option) });
       programs[program](builder, keySerde).to("out", { keySerde, valueSerde: Serdes.Long() });
       return cluster.start(builder.build(), 0);
     };
+    const produce = (topic, schema) => {
+      const encoder = new RecordEncoder(registry.register(`${topic}-key`, definitionOf(schema)));
+      const key = encoder.encode({ [schema.name]: "anna" });
+      return cluster.produce(topic, { timestamp: 1, key, value: Buffer.from("1") });
+    };
     await start(own);
-    for (const each of written) {
-      if (each === RESTART) {
-        await start(customer);
-        continue;
-      }
-      const encoder = new RecordEncoder(registry.register("in-key", each));
-      const key = encoder.encode(each === id ? { id: "anna" } : { customer: "anna" });
-      await cluster.produce("in", { timestamp: 1, key, value: Buffer.from("1") });
-    }
+    if (other !== null) await produce("other", other);
+    for (const each of written) await (each === RESTART ? start(written.at(-1)) : produce("in", each));
     return (await countsIn(cluster, Serdes.SchemaRegistry({ url: registry.url }))).map(({ value }) => value);
   }
 
-  test.each([
-    ["a count", "count", {}, [id]],
-    ["a count that begins after the registration", "count", {}, [id, customer]],
-    ["a count with the earlier schema", "count", id, [id]],
-    ["a table", "table", {}, [id]],
-  ])("%s stops", async (_name, program, own, registered) => {
-    const stopping = run(program, own, registered, [id, id, customer]);
-    await expect(stopping).rejects.toThrow(/renames the key's field id to customer.* `schema` option/);
+  describe.each(Object.entries(schemas))("%s", (_name, [id, customer]) => {
+    const remedy = id.schemaType === "AVRO" ? "`schema` option" : "selectKey";
+    const refusal = new RegExp(`renames the key's field id to customer.* ${remedy}`);
+
+    test.each([
+      ["a count", "count", {}, [id], [id, id, customer]],
+      ["a count that begins after the registration", "count", {}, [id, customer], [id, id, customer]],
+      ["a count that gets the later name first", "count", {}, [id, customer], [customer, id]],
+      ["a count with the earlier schema", "count", id, [id], [id, id, customer]],
+      ["a table", "table", {}, [id], [id, id, customer]],
+      ["a lookup of the later name", "lookup", {}, [id], [customer], id],
+      ["a lookup of the earlier name", "lookup", {}, [id, customer], [id], customer],
+      ["a join of the later name", "join", {}, [id], [customer], id],
+      ["a join of the earlier name", "join", {}, [id, customer], [id], customer],
+    ])("%s stops", async (_name, ...args) => {
+      await expect(run(...args)).rejects.toThrow(refusal);
+    });
+
+    test("a count goes on while all keys have one name", async () => {
+      expect(await run("count", {}, [id, customer], [id, id])).toEqual([2]);
+      expect(await run("count", {}, [id, customer], [customer, customer])).toEqual([2]);
+    });
+
+    test("a count goes on if the application gives all keys one name", async () => {
+      expect(await run("earlierName", {}, [id], [id, customer, id])).toEqual([3]);
+      expect(await run("earlierName", {}, [id, customer], [id, customer, id])).toEqual([3]);
+      expect(await run("laterName", {}, [id, customer], [id, customer, id])).toEqual([3]);
+    });
+
+    test("two counts go on if each has one name", async () => {
+      expect((await run("twoCounts", {}, [id, customer], [customer, customer], id)).sort()).toEqual([1, 2]);
+    });
+
+    test("an application without a store goes on", async () => {
+      expect(await run("forward", {}, [id], [id, customer])).toEqual([1, 1]);
+    });
   });
 
-  test("a count goes on with the later schema, and while all keys have one name", async () => {
+  test("a count goes on with the Avro alias in its schema", async () => {
+    const [id, customer] = schemas["with an Avro alias"];
     expect(await run("count", customer, [id], [id, id, customer])).toEqual([3]);
     expect(await run("count", {}, [id], [id, id, RESTART, customer])).toEqual([3]);
     expect(await run("table", {}, [id], [id, RESTART, customer])).toEqual([1]);
-    expect(await run("count", {}, [id, customer], [id, id])).toEqual([2]);
-    expect(await run("count", {}, [id, customer], [customer, customer])).toEqual([2]);
   });
 
-  test("an application without a store goes on", async () => {
-    expect(await run("forward", {}, [id], [id, customer])).toEqual([1, 1]);
+  test("Protobuf messages of two subjects are no versions of each other, although they have one name", async () => {
+    expect(await run("lookup", {}, [protobuf("order")], [protobuf("order")], protobuf("sku"))).toEqual([0]);
   });
 });
 
