@@ -303,6 +303,34 @@ test.each([
   TIMEOUT_MS,
 );
 
+test.each([
+  [
+    "stops, because its old records may count",
+    {},
+    /partitions were added to in.* a filter.* odradek.misplaced.keys=warn/,
+  ],
+  ["is right with the setting that the error names", { "odradek.misplaced.keys": "warn" }, /^$/],
+])(
+  "a count whose filter drops the old records of a grown topic %s",
+  (_name, settings, refusal) =>
+    scenario(
+      (builder) => {
+        const recent = builder.stream("in").filter((_key, value) => value === "new");
+        print(recent.groupByKey().count()).to("out");
+      },
+      { in: 2 },
+      async ({ cluster, run, write, values }) => {
+        await write("in", numbered(20), cluster.nowMs - HOUR_MS, "old");
+        await cluster.addPartitions(["in"], 4);
+        await write("in", numbered(20), cluster.nowMs, "new");
+        const { failure } = await run({ settings });
+        expect(failure?.message ?? "").toMatch(refusal);
+        if (failure === null) expect(await values()).toEqual(times(20, "1"));
+      },
+    ),
+  TIMEOUT_MS,
+);
+
 test(
   "a count that begins at the end of a grown topic takes no notice of its old records",
   () =>

@@ -18,7 +18,8 @@ export const otherPartitioner = (topic: string): string =>
 export function grownProblem(evidence: string, topic: string): string {
   return (
     `${evidence} It seems that partitions were added to ${topic} after some of its records were written, and those stay ` +
-    `in their former partitions. To process them with the later ones, ${REMEDY} If it has always had these partitions: ` +
+    `in their former partitions. To process them with the later ones, ${REMEDY} If a filter drops them all, ` +
+    "odradek.misplaced.keys=warn gives the right results. If the topic has always had these partitions: " +
     otherPartitioner(topic)
   );
 }
