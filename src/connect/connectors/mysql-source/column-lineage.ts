@@ -4,14 +4,14 @@
  */
 import type { HiddenColumns, MatchedTable } from "../change-capture/hidden-columns.ts";
 import { idOf, type TableName } from "../change-capture/table-filter.ts";
-import { capturedTables } from "./catalog.ts";
+import { capturedTables, loadDefinition } from "./catalog.ts";
 import { alterNames } from "./schema/alter.ts";
 import type { SchemaHistory } from "./schema/history.ts";
 import type { Session } from "./session.ts";
 import type { Clause } from "./sql/clauses.ts";
 import type { SchemaChange } from "./sql/statements.ts";
 import { isSameName } from "./table.ts";
-import { CHECKED_TABLES, refusalOf } from "./unread-migrations.ts";
+import { CHECKED_TABLES, refusalOf, showsColumnsOf } from "./unread-migrations.ts";
 
 /** The binlog has the period of MariaDB's system-versioned tables, but the catalog and the statements need not. */
 const PERIOD = ["row_start", "row_end"];
@@ -83,7 +83,7 @@ const isUnknown = (hidden: HiddenColumns, history: SchemaHistory, table: TableNa
  * result takes the table's columns, and returns null if its records may be sent.
  */
 export function tableCheck(
-  { connection, config, events, filter }: Session,
+  { connection, config, events, filter, server }: Session,
   history: SchemaHistory,
   name: TableName,
 ): (table: MatchedTable) => Promise<Error | null> {
@@ -95,6 +95,14 @@ export function tableCheck(
     const isNew = wasUnknown || (followed ? !hasSameColumns(withColumnNames(name, followed.columns), table) : false);
     const existing = isNew ? new Set((await capturedTables(connection, filter)).map(idOf)) : null;
     const gone = existing === null ? [] : hidden.matched.filter((each) => !existing.has(idOf(each)));
+    // With full table maps, the history has no columns to compare. An exchange of names then shows in the other table:
+    // it has lost both a hidden and a visible column. One alone may be a migration that the stream has yet to read.
+    for (const other of followed === null ? hidden.matched.filter((each) => showsColumnsOf(hidden, each, table)) : []) {
+      const present = (await loadDefinition(connection, other, server.isMariaDb))?.columns ?? [];
+      const lost = other.columns.filter((column) => !present.some((each) => isSameName(each.name, column)));
+      const hiddenCount = lost.filter((column) => hidden.hides(other, column)).length;
+      if (present.length > 0 && hiddenCount > 0 && hiddenCount < lost.length) gone.push(other);
+    }
     return refusalOf(hidden, [{ table, isNew }], gone, config[CHECKED_TABLES]);
   };
 }

@@ -34,7 +34,7 @@ function hidesSamePlaces(hidden: HiddenColumns, before: MatchedTable, table: Mat
 }
 
 /** Whether `table` has all columns of `other`, and shows one that is hidden there. */
-const showsColumnsOf = (hidden: HiddenColumns, other: MatchedTable, table: MatchedTable): boolean =>
+export const showsColumnsOf = (hidden: HiddenColumns, other: MatchedTable, table: MatchedTable): boolean =>
   other.columns.every((column) => table.columns.includes(column)) &&
   other.columns.some((column) => hidden.hides(other, column) && !hidden.hides(table, column));
 

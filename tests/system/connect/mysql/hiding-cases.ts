@@ -78,6 +78,25 @@ export function hidingTests(flavor: string, database): void {
     expect(await refusalOf(start())).toContain(`${name} may have`);
   });
 
+  test.each([
+    ["is refused after an exchange of two tables", unlogged("RENAME TABLE x TO y, t TO x, y TO t"), "t", "t may have"],
+    ["goes on with a copy of a table", "CREATE TABLE w LIKE x; INSERT INTO w (id) VALUES (1)", "w", "later"],
+  ])("with full row metadata, the stream %s", async (_, migration, table, outcome) => {
+    const admin = await database("SET GLOBAL binlog_row_metadata = FULL");
+    await using _reset = { [Symbol.asyncDispose]: () => admin.query("SET GLOBAL binlog_row_metadata = DEFAULT") };
+    const [db, start] = await migrated(migration);
+    await db.query(`UPDATE ${table} SET note = 'later'`);
+    // The catalog is ahead of the stream.
+    if (table === "w") await db.query("ALTER TABLE x RENAME COLUMN card TO pan");
+    const records = start().pollUntil((all) => all.some(({ value }) => value?.after?.note === "later"));
+    expect(
+      await records.then(
+        () => "later",
+        (error) => error.message,
+      ),
+    ).toContain(outcome);
+  });
+
   test("a refusal ends when the rules have the new names, or when the table is checked", async () => {
     const migration = unlogged("ALTER TABLE x RENAME COLUMN card TO pan, DROP pin");
     const [db, start] = await migrated(migration, { "snapshot.mode": "when_needed" });
