@@ -264,6 +264,8 @@ export class HiddenColumns {
   /**
    * For a table that may have had migrations that the source cannot read, as after a lost position. A new column in
    * the place of a hidden one may be that one. If the hidden one is gone and others have moved, any new column may be.
+   * Columns keep their order, so a name that has moved behind a later column is of a new one, and the hidden one is
+   * in its former place or before it.
    */
   #seeAfterUnknownChanges(table: MatchedTable): void {
     const before = this.lastSeen(table)?.columns ?? [];
@@ -273,7 +275,10 @@ export class HiddenColumns {
       table.columns.every((column, at) => column === before[at] || added.includes(column));
     for (const [at, former] of added.length === 0 ? [] : before.entries()) {
       const isGone = !isOnlyRenamed && !table.columns.includes(former);
-      for (const column of added) if (isGone || column === table.columns[at]) this.sameColumn(table, former, column);
+      const preceding = table.columns.slice(0, Math.max(0, table.columns.indexOf(former)));
+      const hasMoved = this.hides(table, former) && preceding.some((column) => before.indexOf(column) > at);
+      const places = table.columns.slice(hasMoved ? 0 : at, at + 1);
+      for (const column of added) if (isGone || places.includes(column)) this.sameColumn(table, former, column);
     }
     this.see(table);
   }

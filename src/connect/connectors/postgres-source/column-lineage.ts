@@ -65,11 +65,18 @@ export class ColumnLineage {
   readonly #query: Query;
   readonly #hidden: HiddenColumns;
   readonly #shapes: () => readonly TableShape[];
+  readonly #captures: (table: TableName) => boolean;
   /** By oid, as of the last `followAll`: whether a table that has been a partition since the task started exists. */
   readonly #partitions = new Map<number, boolean>();
 
   /** `shapes` returns the captured tables as of the stream's position, or none if they are not known. */
-  constructor(query: Query, hidden: HiddenColumns, shapes: () => readonly TableShape[] = () => []) {
+  constructor(
+    query: Query,
+    hidden: HiddenColumns,
+    shapes: () => readonly TableShape[] = () => [],
+    captures: (table: TableName) => boolean = () => true,
+  ) {
+    this.#captures = captures;
     this.#query = query;
     this.#hidden = hidden;
     this.#shapes = shapes;
@@ -94,9 +101,27 @@ export class ColumnLineage {
       const [tables, names] = [await loadTables(this.#query, "c.oid >= 16384"), new Set(shapes.map(idOf))];
       const stored = hidden.matched;
       hidden.seeAllAfterUnknownChanges(tables.map(withoutParents), (table) => names.has(idOf(table)));
+      this.#followLookalikes(tables, stored);
       this.#follow(tables, stored);
     }
     await this.followAll();
+  }
+
+  /**
+   * After a restore, no oid shows that `orders` has become `orders_2026` and that another table has taken its name. So
+   * a captured table that has exactly the columns of a table with rules, and had others before, gets those rules.
+   */
+  #followLookalikes(tables: readonly CatalogTable[], stored: readonly MatchedTable[]): void {
+    const earlier = new Map(this.#shapes().map((shape) => [idOf(shape), numbered(shape).columns]));
+    // Without shapes, no table is known to have changed.
+    if (earlier.size === 0) return;
+    const oids = new Map(tables.map((table) => [idOf(table), table.oid]));
+    const replaced = stored.filter((table) => oids.get(idOf(table)) !== table.oid);
+    for (const table of tables) {
+      if (!this.#captures(table) || Bun.deepEquals(earlier.get(idOf(table)), table.columns)) continue;
+      for (const before of replaced)
+        if (Bun.deepEquals(before.columns, table.columns)) this.#hidden.tableRenamed(before, table, before.columns);
+    }
   }
 
   /** Also reads the tables that are not captured, because a rename or an attachment can make them so. */

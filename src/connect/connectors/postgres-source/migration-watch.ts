@@ -122,7 +122,7 @@ export class MigrationWatch {
     this.#hasBaseline = typeof stored === "string";
     if (typeof stored === "string") this.#tables = new Map(decode(stored).map((table) => [idOf(table), table]));
     const shapes = (): TableShape[] => [...this.#tables.values()].flatMap(({ shape }) => shape ?? []);
-    this.lineage = new ColumnLineage(parts.query, parts.states.hidden, shapes);
+    this.lineage = new ColumnLineage(parts.query, parts.states.hidden, shapes, (table) => parts.filter.captures(table));
   }
 
   /** The key that the table had at the stream's position, as far as that is known. */

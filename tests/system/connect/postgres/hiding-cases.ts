@@ -158,6 +158,40 @@ export function hidingTests({ database, start }: Sources): void {
     ]);
   });
 
+  test("a mask outlasts migrations around a restore, which changes the oids and the numbers", async () => {
+    /** By table: its columns before the restore, and after it. The masked values are in the column with a default. */
+    const [card, secret] = ["card text DEFAULT 'secret'", "text DEFAULT 'secret'"];
+    const open = "card text DEFAULT 'open', note int";
+    const before = { a: `gone int, ${card}, note int`, b: `${card}, b int`, c: `${card}, c int`, d: "d int" };
+    const after = {
+      a: `card_old ${secret}, note int, card text, more text DEFAULT 'open'`,
+      b: before.b,
+      b_2026: before.b,
+      c: before.d,
+      d: before.c,
+    };
+    const unchanged = { masked: `${card}, note int`, unmasked: open };
+    const create = (tables) =>
+      Object.entries({ ...tables, ...unchanged })
+        .map(([name, rest]) => `CREATE TABLE ${name} (id int PRIMARY KEY, ${rest}); INSERT INTO ${name} VALUES (1)`)
+        .join(";");
+    const settings = { "column.mask.with.3.chars": "public.([abc]|masked).card", "snapshot.mode": "when_needed" };
+    const first = start(await database(create(before)), settings);
+    await first.streaming();
+    await first.stop();
+    const records = await start(await database(create(after)), settings, first.offset).take(7);
+    expect(Object.fromEntries(records.map(({ value }) => [value.source.table, value.after]))).toEqual({
+      a: { id: 1, card_old: "***", note: null, card: "***", more: "open" },
+      b: { id: 1, card: "***", b: null },
+      b_2026: { id: 1, card: "***", b: null },
+      // The new name in the place of `card` may be that column.
+      c: { id: 1, d: "***" },
+      d: { id: 1, card: "***", c: null },
+      masked: { id: 1, card: "***", note: null },
+      unmasked: { id: 1, card: "open", note: null },
+    });
+  });
+
   test("an excluded column that becomes the key is not sent until message.key.columns chooses a key", async () => {
     const db = await database(PLAIN);
     const first = start(db, MASK);
