@@ -45,7 +45,11 @@ export const RECORD_SETTINGS = {
     doc: "Replaces the keys of tables: schema.table:column,column;schema.table:column.",
   },
   "column.include.list": { type: "string", default: "", doc: "Patterns of schema.table.column to capture." },
-  "column.exclude.list": { type: "string", default: "", doc: "Patterns of schema.table.column to leave out." },
+  "column.exclude.list": {
+    type: "string",
+    default: "",
+    doc: "Patterns of schema.table.column to leave out of values. Keys keep them.",
+  },
   "column.propagate.source.type": {
     type: "string",
     default: "",

@@ -177,6 +177,14 @@ export class RowFormats {
       );
     }
     this.hidden.seeKey(described, key);
+    // Leaving a key out of the value is ordinary, and nothing tells a surrogate key from a secret, so this is no error.
+    for (const name of this.config["column.exclude.list"] ? names : []) {
+      if (this.hidden.includes(table, name)) continue;
+      this.warn(
+        `Column ${fullName(table, name)} is excluded, but the records' key still shows it. To hide it, choose another ` +
+          "key with message.key.columns. To keep it without this warning, name it there",
+      );
+    }
     return names;
   }
 

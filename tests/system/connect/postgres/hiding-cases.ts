@@ -214,6 +214,7 @@ export function hidingTests({ database, start }: Sources): void {
     const db = await database(PLAIN);
     const source = start(db, { "column.exclude.list": "public.x.(id|pin)" });
     expect((await source.streaming()).map(({ key }) => key)).toEqual([{ id: 1 }]);
+    expect(source.logs.join()).toContain("public.x.id is excluded, but the records' key still shows it");
     await db.query(rename("id", "number"));
     expect((await source.take(1))[0].key).toEqual({ number: 1 });
   });
