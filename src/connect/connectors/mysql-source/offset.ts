@@ -28,7 +28,9 @@ export class PositionLostError extends Error {
   constructor(reason: string, effect = "The binlog no longer has the changes that follow the offset") {
     const summary = `${effect}: ${reason.replace(/\.$/, "")}`;
     super(
-      `${summary}. To start again with a snapshot, set snapshot.mode=when_needed, or stop the connector and reset its offsets.`,
+      `${summary}. To start again with a snapshot, set snapshot.mode=when_needed, or stop the connector and reset ` +
+        "its offsets. The offsets store the renames of masked and excluded columns, so add the new names to those " +
+        "settings before a reset.",
     );
     this.summary = summary;
   }

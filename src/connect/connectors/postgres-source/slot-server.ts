@@ -25,7 +25,8 @@ export class PositionLostError extends Error {
   constructor(reason: string) {
     super(
       `${reason}, so changes may be missing. To start again with a snapshot, set snapshot.mode=when_needed, ` +
-        "or stop the connector, drop its slot and reset its offsets.",
+        "or stop the connector, drop its slot and reset its offsets. The offsets store the renames of masked and " +
+        "excluded columns, so add the new names to those settings before a reset.",
     );
     this.reason = reason;
   }
