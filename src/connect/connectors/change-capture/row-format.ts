@@ -33,6 +33,8 @@ const columnLoss = (column: string, reason: string): string =>
 export const unsupportedType = ({ typeName }: ColumnDescription): string =>
   `The type ${typeName} is not supported; see include.unknown.datatypes`;
 
+export const FULL_IDENTITY_REMEDY = "Set REPLICA IDENTITY FULL, also on each partition";
+
 /** The fields of a key, or of `before` and `after`. */
 export class RowFormat {
   readonly fields: readonly Field[];
@@ -93,6 +95,13 @@ export class RowFormat {
   /** Of a key. A partition can have a wider replica identity than its table, so the row decides. */
   isMissingFrom(before: Row): boolean {
     return this.unlogged.length > 0 && this.unlogged.some((index) => before[index] === null);
+  }
+
+  /** Of a key that `before` has only in part: whether that part shows a change. */
+  hasChangedPart(before: Row, after: Row): boolean {
+    return this.indexes.some(
+      (index) => before[index] !== null && after[index] !== undefined && before[index] !== after[index],
+    );
   }
 
   /** Whether both rows have the same text in these columns. An unchanged TOAST value in `after` is the same. */
@@ -198,9 +207,9 @@ export class RowFormats {
     const unlogged: number[] = [];
     const fields = columns.map((column) => {
       const name = fullName(table, column.name);
-      if (!column.isIdentity && table.columns.some(({ isIdentity }) => isIdentity)) {
+      if (column.isUnloggedInPartition || (!column.isIdentity && table.columns.some(({ isIdentity }) => isIdentity))) {
         unlogged.push(table.columns.indexOf(column));
-        this.warn(`Key column ${name} is not in the replica identity, so no delete is sent. Set REPLICA IDENTITY FULL`);
+        this.warn(`Key column ${name} is not in the replica identity, so no delete is sent. ${FULL_IDENTITY_REMEDY}`);
       }
       const field = this.field(table, column);
       // Without the column, different rows would have one key, and compaction would drop some.

@@ -8,7 +8,7 @@ import { hasChunkKey, withOldValues } from "./chunk-window.ts";
 import { topicOf } from "./names.ts";
 import { emptyValue, type TableHooks } from "./reading-marks.ts";
 import type { RecordConfig } from "./record-settings.ts";
-import type { RowFormat, RowFormats } from "./row-format.ts";
+import { FULL_IDENTITY_REMEDY, type RowFormat, type RowFormats } from "./row-format.ts";
 import { rowPlace } from "./row-place.ts";
 import { nanosFrom, type SourceBlock } from "./source-block.ts";
 import type { ColumnDescription, Position, Row, TableDescription, TableEvents } from "./tables.ts";
@@ -29,6 +29,8 @@ export interface Shared<P extends Position> {
   /** The tables that have had a null in a column with a default, each with the names of its columns with one. */
   readonly withNulls: Set<string>;
 }
+
+const UNSEEN_KEY_CHANGE = `an update may have changed a key column that is not in the replica identity. ${FULL_IDENTITY_REMEDY}`;
 
 const nanosOf = nanosFrom(1_000_000n);
 
@@ -165,7 +167,8 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
     const { columns } = this.description;
     for (const index of this.required) {
       const column = columns[index] as ColumnDescription;
-      if (after?.[index] !== null && !(before?.[index] === null && column.isIdentity)) continue;
+      const wasNull = before?.[index] === null && column.isIdentity && !this.keys?.unlogged.includes(index);
+      if (after?.[index] !== null && !wasNull) continue;
       const nullable = columns.with(index, { ...column, isNullable: true });
       this.successor = new TableRecords(this.shared, { ...this.description, columns: nullable });
       return this.successor.fitting(before, after);
@@ -182,6 +185,12 @@ export class TableRecords<P extends Position> implements TableEvents<P> {
     const after = withOldValues(old, sent);
     // An old row without its key would look like a change of the key.
     const before = old !== null && this.keys?.isMissingFrom(old) ? null : old;
+    if (before === null && this.keys !== null && this.keys.unlogged.length > 0 && !this.skips.d) {
+      // A copy would keep the row under its old key too.
+      const { hooks } = this.shared;
+      if (old !== null && this.keys.hasChangedPart(old, after)) hooks.onUnsentDelete(this.description);
+      else hooks.onLoss(this.description, UNSEEN_KEY_CHANGE);
+    }
     if (before !== null && this.keys !== null && !this.keys.isUnchanged(before, after)) {
       const [oldKey, newKey] = [this.keys.build(before), this.keys.build(after)];
       // Different texts can be one key: numeric 1.0 and 1.00.

@@ -12,6 +12,8 @@ export interface ColumnDescription {
   readonly isNullable: boolean;
   /** The old row of an update or a delete has its value. */
   readonly isIdentity: boolean;
+  /** A partition has a narrower replica identity than the table, so its old rows may have null here after all. */
+  readonly isUnloggedInPartition?: boolean | undefined;
   readonly typeName: string;
   /** Null if records leave the column out. */
   readonly type: FieldType | null;

@@ -269,6 +269,42 @@ describe.skipIf(!hasPostgres())("the PostgreSQL source under migrations", () => 
     expect(source.warning).toContain("a delete");
   });
 
+  const OTHER_KEY = { "message.key.columns": "public.t:v,id" };
+
+  test("a key that has changed, and whose old value is not logged whole, gets a snapshot", async () => {
+    const { db, source } = await start(ROWS, OTHER_KEY);
+    await db.query("UPDATE t SET id = 9 WHERE id = 3");
+    expect((await ended(source)).map(({ value }) => value.op + value.after.id)).toEqual(["u9", "r1", "r2", "r9"]);
+    expect(source.warning).toBeNull();
+  });
+
+  test("an update that may have changed a key that is not logged makes its table incomplete", async () => {
+    const { db, source } = await start(ROWS, OTHER_KEY);
+    await db.query("UPDATE t SET v = 9 WHERE id = 3");
+    await source.take(1);
+    expect(source.warning).toContain("REPLICA IDENTITY FULL");
+  });
+
+  test.each([
+    ["the table", "t", "r2"],
+    ["the partition", "part", "d1"],
+    ["both", "t,part", "d1"],
+  ])("a delete has no invented key with the full identity on %s", async (_, tables, first) => {
+    const { db, source } = await start(
+      `CREATE TABLE t (id int PRIMARY KEY, v int NOT NULL) PARTITION BY RANGE (id);
+      CREATE TABLE part PARTITION OF t DEFAULT; INSERT INTO t VALUES (1, 1), (2, 2);
+      ${tables
+        .split(",")
+        .map((name) => `ALTER TABLE ${name} REPLICA IDENTITY FULL`)
+        .join(";")}`,
+      { ...OTHER_KEY, "publish.via.partition.root": "true", "table.include.list": "public.t" },
+    );
+    await db.query("DELETE FROM t WHERE id = 1");
+    const [{ key, keySchema, value }] = await source.pollUntil((records) => records.length > 0);
+    expect(value.op + key.v).toBe(first);
+    expect(keySchema.fields.filter(({ schema }) => schema.optional)).toEqual([]);
+  });
+
   test("tables and columns that join or leave the lists are incomplete", async () => {
     const tables = ["joins", "leaves", "stays", "widens"].map((name) => ROWS.replaceAll(" t ", ` ${name} `));
     const { source, resume } = await start(tables.join(";"), {

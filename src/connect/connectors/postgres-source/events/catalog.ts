@@ -57,6 +57,7 @@ export interface Column extends RelationColumn {
   readonly number?: number;
   /** See `ColumnDescription`. */
   readonly isWithheld?: boolean;
+  readonly isUnloggedInPartition?: boolean;
 }
 
 export interface Table extends Relation {
@@ -142,6 +143,16 @@ const IS_NOT_NULL_SQL = `
     WHERE conrelid = c.oid AND contype = 'n' AND NOT convalidated AND a.attnum = ANY (conkey))
   OR t.typtype = 'd' AND t.typnotnull`;
 
+/**
+ * ALTER TABLE does not pass a replica identity on to partitions, and theirs decides what is logged. `pg_partition_tree`
+ * would wait for their locks.
+ */
+const narrowerPartitionSql = (oid: number): string => `
+  WITH RECURSIVE below (oid) AS (
+    SELECT ${Math.trunc(oid)}::oid
+    UNION ALL SELECT inhrelid FROM pg_catalog.pg_inherits JOIN below ON inhparent = below.oid)
+  SELECT FROM below JOIN pg_catalog.pg_class p USING (oid) WHERE p.relkind = 'r' AND p.relreplident <> 'f'`;
+
 const tableSql = (oid: number): string => `
   SELECT n.nspname, c.relname, c.relreplident, a.attname, a.atttypid, a.atttypmod,
     ${IS_NOT_NULL_SQL}, a.attgenerated,
@@ -151,7 +162,8 @@ const tableSql = (oid: number): string => `
     EXISTS (SELECT FROM pg_catalog.pg_index i, unnest(i.indkey::int2[]) WITH ORDINALITY k(attnum, position)
       WHERE i.indrelid = c.oid AND k.attnum = a.attnum AND k.position <= i.indnkeyatts
         AND CASE c.relreplident WHEN 'd' THEN i.indisprimary ELSE i.indisreplident END),
-    a.attnum, (SELECT NOT indimmediate FROM (${KEY_INDEX_SQL}) i)
+    a.attnum, c.relkind = 'p' AND c.relreplident = 'f' AND EXISTS (${narrowerPartitionSql(oid)}),
+    (SELECT NOT indimmediate FROM (${KEY_INDEX_SQL}) i)
   FROM pg_catalog.pg_class c
   JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
   JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
@@ -179,6 +191,7 @@ export async function loadTable(query: Query, oid: number): Promise<Table | null
       isVirtual: generated === "v",
       defaultExpression: generated ? null : (expression ?? null),
       number: Number(number),
+      ...(row.at(-2) === "t" && !keyPosition && { isUnloggedInPartition: true }),
     };
   });
   return { oid, schema, name, replicaIdentity, columns, keyColumns, isKeyDeferrable: rows[0]?.at(-1) === "t" };

@@ -9,7 +9,7 @@ import { sizeOf, typeNameOf } from "./types/source-type.ts";
 const TEXT_TYPES = ["text", "varchar", "bpchar", "char", "name", "citext"];
 
 function describeColumn(column: Column, types: TypeCatalog, config: EventConfig): ColumnDescription {
-  const { name, isNullable, isIdentity, isWithheld, defaultExpression } = column;
+  const { name, isNullable, isIdentity, isUnloggedInPartition, isWithheld, defaultExpression } = column;
   const [resolved = null, modifier = -1] = resolveType(types, column.typeOid, column.typeModifier) ?? [];
   const type = fieldTypeOf(resolved, modifier, types, config);
   const declared = types.get(column.typeOid);
@@ -18,6 +18,7 @@ function describeColumn(column: Column, types: TypeCatalog, config: EventConfig)
     name,
     isNullable,
     isIdentity,
+    isUnloggedInPartition,
     isWithheld,
     typeName: typeNameOf(column, types),
     type,
