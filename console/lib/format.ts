@@ -25,6 +25,10 @@ export const recordsAtMost = (offsets: Maybe): string =>
 export const totalLag = ({ lag, knownLag }: TotalLag): string =>
   knownLag === undefined ? count(lag) : `≥ ${count(knownLag.lag)}`;
 
+/** A partition whose lag is unknown may have an older record. */
+export const totalAge = ({ lagSeconds, knownLag }: TotalLag): string =>
+  knownLag === undefined || lagSeconds === null ? seconds(lagSeconds) : `≥ ${seconds(lagSeconds)}`;
+
 /** Of a list that may lack the items of some brokers. */
 export function totalOf({ total, missingBrokers = [] }: Page<unknown>): string {
   if (missingBrokers.length === 0) return count(total);

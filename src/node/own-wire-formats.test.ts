@@ -71,7 +71,7 @@ const samples = [
   [DescribeHistory, { groupId: "g" }],
   [DescribeEventLoop, null],
   [WriteSchemas, { command: "{}" }],
-  [DescribeActivity, { of: "groups", names: ["a", "b"] }],
+  [DescribeActivity, { of: "clients", names: ["a", "b"] }],
   [DescribeActivity, { of: null, names: [] }],
   [RestoreTopics, { command: "{}", records: bytes }],
   [ExportScramKeys, null],

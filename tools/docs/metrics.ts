@@ -20,7 +20,9 @@ import { statusMetrics } from "../../src/services/metrics/status-metrics.ts";
 import { code, page, table } from "./markdown.ts";
 
 export function metricsDocument(): string {
-  const lags = new Map([["g", [{ topic: "t", partition: 0, offset: 0, endOffset: 0, lag: 0, lagSeconds: 0 }]]]);
+  const lags = new Map([
+    ["g", [{ topic: "t", partition: 0, offset: 0, startOffset: 0, endOffset: 0, lag: 0, lagSeconds: 0 }]],
+  ]);
   const follower = { backupMs: 0, failures: 0, problems: 0, copiedBytes: 0 };
   const comparisons = [{ table: "t", result: "never", compared_at: null, equal_at: null, detail: null }] as const;
   const progress = { comparisons, metrics: {}, warning: null, lastError: null, lag: null };

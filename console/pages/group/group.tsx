@@ -10,7 +10,7 @@ import type {
   Rebalance,
 } from "../../../src/services/http/api-types.ts";
 import { groupPath, request } from "../../lib/api.ts";
-import { compact, count, dateTime, duration, plural, seconds, totalLag, UNKNOWN } from "../../lib/format.ts";
+import { compact, count, dateTime, duration, seconds, totalAge, totalLag, UNKNOWN } from "../../lib/format.ts";
 import { useAllowsOn } from "../../lib/permissions.tsx";
 import { useResource } from "../../lib/resource.ts";
 import { navigate, topicUrl, withQuery } from "../../lib/router.ts";
@@ -20,9 +20,9 @@ import { Loaded } from "../../ui/failure.tsx";
 import { partitionName, StateBadge, TopicLinks } from "../../ui/kafka.tsx";
 import { Badge, Card, Empty, Meter, Notice, PageHeader, Stats } from "../../ui/layout.tsx";
 import { type Column, Table } from "../../ui/table.tsx";
+import { OffsetNotices } from "./notices.tsx";
 import { Reset } from "./reset.tsx";
 import { TopologyCard } from "./topology.tsx";
-import { VerdictNotice } from "./verdict.tsx";
 
 const HISTORY_POLL_MS = 5000;
 const ROWS = 15;
@@ -80,8 +80,7 @@ function Details({ group }: { group: Group }): JSX.Element {
   const history = useResource<GroupHistory>(groupPath(group.id, "/history"), HISTORY_POLL_MS);
   return (
     <>
-      <VerdictNotice group={group} />
-      <WithoutOffset offsets={group.offsets} />
+      <OffsetNotices group={group} />
       {group.offsets
         .filter(({ blockedBy }) => blockedBy !== null)
         .slice(0, 3)
@@ -89,7 +88,7 @@ function Details({ group }: { group: Group }): JSX.Element {
       <Stats
         items={{
           "Lag in records": totalLag(group),
-          "Behind by": seconds(group.lagSeconds),
+          "Behind by": totalAge(group),
           Members: count(group.members.length),
           Coordinator: <a href={`/brokers/${group.coordinator}`}>Node {group.coordinator}</a>,
         }}
@@ -128,17 +127,6 @@ function Details({ group }: { group: Group }): JSX.Element {
         </Loaded>
       </Card>
     </>
-  );
-}
-
-function WithoutOffset({ offsets }: Pick<Group, "offsets">): JSX.Element | null {
-  const { length } = offsets.filter(({ offset }) => offset === null);
-  if (length === 0) return null;
-  return (
-    <Notice tone="neutral" title={`No offset in ${plural(length, "partition")}.`}>
-      The lag there is unknown, and is in no total or verdict. A consumer starts there where its{" "}
-      <code>auto.offset.reset</code> says.
-    </Notice>
   );
 }
 

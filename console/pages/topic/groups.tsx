@@ -3,19 +3,27 @@ import type { JSX } from "preact";
 import type { TopicGroup } from "../../../src/services/http/admin-types.ts";
 import type { TopicSummary } from "../../../src/services/http/api-types.ts";
 import { topicPath } from "../../lib/api.ts";
-import { seconds, totalLag } from "../../lib/format.ts";
+import { totalAge, totalLag } from "../../lib/format.ts";
 import { groupUrl } from "../../lib/router.ts";
 import { Search } from "../../ui/fields.tsx";
 import { Card, Empty } from "../../ui/layout.tsx";
 import { PagedTable, usePage } from "../../ui/paged-table.tsx";
 import type { Column } from "../../ui/table.tsx";
-import { VerdictBadge } from "../group/verdict.tsx";
+import { StallBadge } from "../group/notices.tsx";
 
 const columns: Column<TopicGroup>[] = [
-  { title: "Group", class: "wrap", cell: ({ id }) => <a href={groupUrl(id)}>{id || "(empty id)"}</a> },
-  { title: "Verdict", cell: ({ verdict }) => <VerdictBadge verdict={verdict} /> },
+  {
+    title: "Group",
+    class: "wrap",
+    cell: ({ id, stall }) => (
+      <>
+        <a href={groupUrl(id)}>{id || "(empty id)"}</a>
+        <StallBadge stall={stall} />
+      </>
+    ),
+  },
   { title: "Lag in this topic", class: "number", cell: totalLag },
-  { title: "Behind", class: "number optional", cell: ({ lagSeconds }) => seconds(lagSeconds) },
+  { title: "Behind", class: "number optional", cell: totalAge },
 ];
 
 export function TopicGroups({ topic }: { topic: TopicSummary }): JSX.Element {
@@ -28,7 +36,7 @@ export function TopicGroups({ topic }: { topic: TopicSummary }): JSX.Element {
     </Empty>
   );
   return (
-    <Card title="Consumer groups" actions={<Search label="Search groups" />}>
+    <Card title="Groups with committed offsets" actions={<Search label="Search groups" />}>
       <PagedTable page={page} columns={columns} keyOf={({ id }) => id} empty={empty} opens />
     </Card>
   );

@@ -28,23 +28,18 @@ export interface SortQuery<Key> {
 
 export type TopicSortKey = keyof TopicActivity | "name" | "partitions" | "records" | "unhealthyPartitions";
 
-/** How a group is doing, by the lag measurements of the last minutes. */
-export interface Verdict {
-  /** `unknown`: there are too few measurements, or a partition has no leader. */
-  readonly state: "keeping-up" | "catching-up" | "falling-behind" | "stalled" | "unknown";
-  /** While it is catching up (negative) or falling behind. */
-  readonly lagPerSecond: number | null;
-  readonly caughtUpInSeconds: number | null;
-  /** The partition that has been stalled the longest, and how many are. */
-  readonly stall:
-    | (TopicPartition & { readonly offset: number; readonly sinceMs: number; readonly count: number })
-    | null;
+/** The partition in which a group has been stalled the longest, as in the finding `group-stalled`. */
+export interface Stall extends TopicPartition {
+  readonly offset: number;
+  readonly sinceMs: number;
+  /** How many of its partitions are stalled. */
+  readonly count: number;
 }
 
-/** As of the last lag measurement. The lag is that in this topic; the verdict is the whole group's. */
+/** The lag is that in this topic. The stall may be in any of the group's topics. */
 export interface TopicGroup extends TotalLag {
   readonly id: string;
-  readonly verdict: Verdict;
+  readonly stall: Stall | null;
 }
 
 /** Without a bound, all records are deleted. */

@@ -13,9 +13,9 @@ import type {
   Permissions,
   SettingForm,
   SortQuery,
+  Stall,
   TopicActivity,
   TopicSortKey,
-  Verdict,
 } from "./admin-types.ts";
 import type { BalanceRoutes } from "./balance-types.ts";
 import type { SearchEvent } from "./search/types.ts";
@@ -353,7 +353,7 @@ export interface GroupSummary extends TotalLag {
   readonly state: string;
   readonly coordinator: number;
   readonly members: number | null;
-  readonly verdict: Verdict;
+  readonly stall: Stall | null;
   readonly topics: readonly string[];
 }
 
@@ -374,8 +374,10 @@ export interface BlockingTransaction {
 }
 
 export interface GroupOffset extends TopicPartition, Lag {
-  /** The committed offset; of a share group, the start offset. Without one, all of the partition is lag. */
+  /** The committed offset; of a share group, the start offset. Without one, the lag is unknown. */
   readonly offset: number | null;
+  /** The log's start, where the group has an offset. Its lag includes the deleted records before it. */
+  readonly startOffset: number | null;
   readonly endOffset: number | null;
   readonly memberId: string | null;
   /** Set where the group has reached the last stable offset and records lie beyond it. */

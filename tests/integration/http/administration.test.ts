@@ -1,5 +1,5 @@
 /** The routes behind the console's daily pages, on two nodes, so that each also reaches the other broker. */
-import { afterAll, beforeAll, expect, test } from "bun:test";
+import { afterAll, beforeAll, expect, spyOn, test } from "bun:test";
 import { ListGroups } from "../../../protocol/generated/list-groups.ts";
 import { alterOffsets } from "../../../src/client/admin/groups.ts";
 import { basic, startHttpCluster, withUsers } from "../../harness/http.ts";
@@ -81,7 +81,7 @@ test("topics have a size, rates and groups, are sorted by them, and show a user 
   Object.defineProperty(cluster.nodes[0].monitor, "hasRates", { get: () => false, set: () => {} });
   expect((await other("GET /topics/sorted-b")).body).toMatchObject({ recordsInPerSecond: null, records: 100 });
   Object.defineProperty(cluster.nodes[0].monitor, "hasRates", { value: true, writable: true });
-  for (const { monitor } of cluster.nodes) Object.assign(monitor, { hasProgress: false, progress: new Map() });
+  for (const { monitor } of cluster.nodes) monitor.lags = null;
   expect((await other("GET /topics/sorted-c")).body.groups).toBeOneOf([null, 2]);
   for (const { monitor } of cluster.nodes) await monitor.sampleLag(Date.now());
   for (const each of [acl("TOPIC", "sorted-c"), acl("GROUP", "seen")]) await change("POST /acls", each);
@@ -105,11 +105,32 @@ test("a group without members, such as a nightly job, is not stalled", async () 
   for (const { monitor } of cluster.nodes)
     for (const aheadMs of [0, 3_600_000]) await monitor.sampleLag(Date.now() + aheadMs);
   for (const caller of [call, other]) {
-    expect((await caller("GET /groups/stuck")).body.verdict).toMatchObject({ state: "unknown", stall: null });
+    expect((await caller("GET /groups/stuck")).body).toMatchObject({ lag: 4, stall: null });
     expect(await items("GET /cluster/stalled-groups", caller)).toEqual([]);
   }
-  await commit(5);
-  expect((await call("GET /groups/stuck")).body.verdict.state).toBe("keeping-up");
+});
+
+test("a topic's groups have the lag of this moment, and a stall only while they are at its offset", async () => {
+  await fill("followed", 5);
+  const client = await cluster.client("admin");
+  const commit = (offset) => alterOffsets(client, "follower", [{ topic: "followed", partition: 0, offset }]);
+  await commit(1);
+  for (const { monitor } of cluster.nodes) await monitor.sampleLag(Date.now());
+  const stall = { topic: "followed", partition: 0, offset: 1, sinceMs: 7, count: 1 };
+  const overview = { stalls: new Map([["follower", { group: "follower", ...stall }]]) };
+  using stubs = new DisposableStack();
+  for (const { services } of cluster.nodes)
+    stubs.use(spyOn(services.status, "applications").mockResolvedValue(overview));
+  const shown = async () => [
+    ...(await items("GET /topics/followed/groups")),
+    ...(await items("GET /groups?search=follower")),
+    (await call("GET /groups/follower")).body,
+  ];
+  expect(await shown()).toMatchObject(Array(3).fill({ lag: 4, stall }));
+  await commit(3);
+  expect(await shown()).toMatchObject(Array(3).fill({ lag: 2, stall: null }));
+  await call("DELETE /groups/follower");
+  expect(await items("GET /topics/followed/groups")).toEqual([]);
 });
 
 test("settings take durations and sizes, and list their choices", async () => {

@@ -48,9 +48,13 @@ test("a group whose offset is outside the log is behind by an unknown time", asy
   const own = await topicWith("emptied", 10);
   await own("POST /offsets", { offsets: [{ topic: "emptied", partition: 0, offset: 7 }] });
   await call("POST /topics/emptied/purge", { partition: 0, beforeOffset: 10 });
-  expect((await call("GET /groups/emptied")).body).toMatchObject({ lag: 2, lagSeconds: null });
+  expect((await call("GET /groups/emptied")).body).toMatchObject({
+    lag: 2,
+    lagSeconds: null,
+    offsets: [{ offset: 8, startOffset: 10 }],
+  });
   await own("POST /offsets", { offsets: [{ topic: "emptied", partition: 0, offset: 999 }] });
-  const unknown = { lag: null, lagSeconds: null, verdict: { state: "unknown" } };
+  const unknown = { lag: null, lagSeconds: null };
   expect((await call("GET /groups/emptied")).body).toMatchObject(unknown);
 });
 
@@ -59,19 +63,6 @@ test("unread records with a timestamp in the future have no age", async () => {
   await own("POST /offsets", { offsets: [{ topic: "ahead", partition: 0, offset: 0 }] });
   await call("POST /topics/ahead/records", { records: [{ value: "x", timestamp: Date.now() + 1_800_000 }] });
   expect((await call("GET /groups/ahead")).body).toMatchObject({ lag: 1, lagSeconds: null });
-});
-
-test("a group loses its verdict as soon as its offset is moved back, or beyond the end", async () => {
-  const own = await topicWith("rewound", 1);
-  await call("POST /topics/rewound/records", { records: [{ value: "x", timestamp: Date.now() - 600_000 }] });
-  for (const offset of [0, 999]) {
-    await own("POST /offsets", { offsets: [{ topic: "rewound", partition: 0, offset: 1 }] });
-    for (const node of cluster.nodes) await node.monitor.sampleLag(Date.now());
-    expect((await call("GET /groups/rewound")).body.verdict.state).toBe("keeping-up");
-    await own("POST /offsets", { offsets: [{ topic: "rewound", partition: 0, offset }] });
-    for (const through of cluster.http)
-      expect((await through("GET /groups/rewound")).body.verdict.state).toBe("unknown");
-  }
 });
 
 async function readAndReset(own) {

@@ -143,7 +143,7 @@ export function dailyFlows(siteOf, options) {
       await page.route("**/api/v1/groups/halted", async (route) => {
         const group = await (await route.fetch()).json();
         const stall = { topic: "daily-b", partition: 0, offset: 7, sinceMs: Date.now(), count: 1 };
-        await route.fulfill({ json: { ...group, verdict: { ...group.verdict, state: "stalled", stall } } });
+        await route.fulfill({ json: { ...group, stall } });
       });
       await link(page, "halted").click();
       await sees(page, "Stalled at offset 7 of daily-b-0.");

@@ -155,12 +155,12 @@ export function jobs(site: () => Site, worker): void {
       await sees(page, "No offset in 1 partition.");
       expect(await region(page, "Offsets").getByRole("link").allInnerTexts()).toEqual(["grown-0"]);
       await sees(page.locator(".stats"), /^Lag in records0$/);
-      await counts(page.getByText("It has no lag."), 0);
       await button(page, "Reset offsets").click();
       await field(page, "Move to").selectOption("latest");
       await button(page, "Preview").click();
       await submit(page, "Apply reset");
-      await sees(page, "It has no lag.");
+      await rows(region(page, "Offsets"), /^grown-1–1001000/).waitFor();
+      await counts(page.getByText("No offset in"), 0);
       await button(page, "Reset offsets").click();
       await field(page, "Move to").selectOption("previous");
       await sees(dialog(page), "A partition that had no offset keeps its new one.");

@@ -185,7 +185,7 @@ inBrowser("on one node", () => {
     await worker.stop();
   });
 
-  test("a consumer that started at the end keeps up, although it has an offset in only one partition", async () => {
+  test("a consumer that started at the end has no lag, although it has an offset in only one partition", async () => {
     await site.createTopic(
       "followed",
       3,
@@ -197,9 +197,11 @@ inBrowser("on one node", () => {
       partitions: [{ partition: 0, offset: "50" }],
     });
     await open("/groups/follower", async (page) => {
-      await sees(page, "Keeping up.");
       await sees(page, "No offset in 2 partitions.");
       await stat(page, "Lag in records0");
+      await site.send("followed", messagesOf(numbered(5), { partition: 0 }));
+      await site.admin.deleteTopicRecords({ topic: "followed", partitions: [{ partition: 0, offset: "53" }] });
+      await sees(page, "The records before offset 53 are deleted.");
     });
   });
 
@@ -450,7 +452,7 @@ inBrowser("on the brokers 2, 3 and 4", () => {
     });
   });
 
-  test("an offline partition is unknown on every page, and in no total or verdict", async () => {
+  test("an offline partition is unknown on every page, and in no total", async () => {
     await create("half", [2], [3]);
     await site.send(
       "half",
@@ -468,7 +470,7 @@ inBrowser("on the brokers 2, 3 and 4", () => {
       await rows(page, /^1.*offline/).waitFor();
       await page.goto("/groups/halved");
       await stat(page, "Lag in records≥ 6");
-      await sees(page, "The end of a partition is not known.");
+      await sees(page, "The end of half-1 is not known.");
       await rows(region(page, "Offsets"), /^half-1–4––/).waitFor();
       await cluster.node(3).start();
       await stat(page, "Lag in records12");

@@ -54,16 +54,9 @@ export async function listGroups(session: Session): Promise<{ groups: ListedGrou
 }
 
 /** @throws KafkaError */
-export async function listGroupsAt(
-  session: Session,
-  brokerId: number,
-): Promise<{ group: ListedGroup; isStopped: boolean }[]> {
+export async function listGroupsAt(session: Session, brokerId: number): Promise<ListedGroup[]> {
   const { groups } = checked(await session.client.send(brokerId, ListGroups, everyGroup));
-  // Consumers that assign partitions themselves commit without ever being members. Their group has no protocol.
-  return groups.map((each) => ({
-    group: listed(brokerId, each),
-    isStopped: each.groupState === "Empty" && each.protocolType !== "",
-  }));
+  return groups.map((each) => listed(brokerId, each));
 }
 
 const unknownGroup = (id: string): KafkaError => new KafkaError("GROUP_ID_NOT_FOUND", `Group ${id} does not exist.`);
@@ -83,7 +76,7 @@ export function coordinatorOf(session: Session, groupId: string): number {
 export async function findGroup(session: Session, groupId: string): Promise<ListedGroup> {
   session.require("DESCRIBE", "GROUP", groupId);
   const all = await listGroupsAt(session, coordinatorOf(session, groupId));
-  const group = all.find((each) => each.group.id === groupId)?.group;
+  const group = all.find(({ id }) => id === groupId);
   if (group === undefined) throw unknownGroup(groupId);
   return group;
 }

@@ -11,6 +11,7 @@ import { fetchRecords, type Position } from "./partitions.ts";
 import { Session } from "./session.ts";
 
 export interface PartitionLag extends Omit<StoredOffset, "lag">, Lag {
+  readonly startOffset: number | null;
   readonly endOffset: number | null;
 }
 
@@ -52,7 +53,7 @@ export async function measureLag(
     const lags = offsets.map((stored) => {
       const endOffset = ends.get(stored);
       const lag = lagAt(stored, endOffset);
-      return { ...stored, endOffset, lag, lagSeconds: lag === 0 ? 0 : null };
+      return { ...stored, startOffset: starts.get(stored), endOffset, lag, lagSeconds: lag === 0 ? 0 : null };
     });
     measured.push(lags);
     const lagging = lags.filter(({ lag }) => lag).sort((a, b) => Number(b.lag) - Number(a.lag));
@@ -68,7 +69,7 @@ export async function measureLag(
   let lookups = 0;
   for (const each of byRank.flat()) {
     if (slices.isOver()) await slices.next();
-    const offset = Math.max(each.offset, starts.get(each) ?? 0);
+    const offset = Math.max(each.offset, each.startOffset ?? 0);
     const key = `${session.image.topicsByName.get(each.topic)?.id} ${each.partition} ${offset}`;
     let timestamp = cache.get(key) ?? null;
     if (timestamp === null && lookups++ < LOOKUPS_MAX) {

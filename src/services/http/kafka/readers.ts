@@ -73,7 +73,7 @@ async function forEachGroupAt(
   // OffsetFetch does, so one group id of each partition is fetched before the list and after it.
   const probes = groupIdsIn(session.services, offsetsPartitions);
   await offsetsAt(session, nodeId, probes);
-  const groups = (await listGroupsAt(session, nodeId)).map(({ group }) => group);
+  const groups = await listGroupsAt(session, nodeId);
   const ids = groups.flatMap(({ id, type }) => (type === "share" ? [] : id));
   const committed = await offsetsAt(session, nodeId, [...new Set([...ids, ...probes])]);
   await inParallel(groups, GROUPS_AT_ONCE, async (group) => {

@@ -11,7 +11,8 @@ import { onCluster } from "../../../broker/apis/security/access.ts";
 import type { Activity, ActivityRequest } from "./activity.ts";
 import type { Monitor } from "./monitor.ts";
 
-const kinds = ["topics", "readers", "groups", "clients"] as const;
+/** By their number on the wire. 1 and 2 are retired. */
+const kinds = ["topics", null, null, "clients"] as const;
 
 export const DescribeActivity: Message<ActivityRequest, Activity> = convertRequest(newDescribeActivity<Activity>(), {
   fromWire: ({ of, names }): ActivityRequest => ({ of: kinds[of] ?? null, names }),

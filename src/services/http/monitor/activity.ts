@@ -2,18 +2,15 @@
 import { eachStep, inSlices, type Steps } from "../../../../base/slices.ts";
 import { code } from "../../../../protocol/errors.ts";
 import type { Services } from "../../../broker/apis/handler/services.ts";
-import type { ConnectedClient, Verdict } from "../admin-types.ts";
-import type { TotalLag } from "../api-types.ts";
-import { totalLag } from "../kafka/lag.ts";
+import type { ConnectedClient } from "../admin-types.ts";
 import { addClient } from "./clients.ts";
 import type { Monitor } from "./monitor.ts";
-import { offsetSumOf, type Progress } from "./progress.ts";
 import { rounded } from "./rates.ts";
 
 export interface ActivityRequest {
-  /** `readers`: the groups of one topic. Null for a kind of a later release. */
-  readonly of: "topics" | "readers" | "groups" | "clients" | null;
-  /** One topic, or none for all; or the ids of groups. */
+  /** Null for a kind of another release. */
+  readonly of: "topics" | "clients" | null;
+  /** One topic, or none for all. */
   readonly names: readonly string[];
 }
 
@@ -27,16 +24,6 @@ export type TopicFigures = [
   bytesOut: number,
 ];
 
-export interface GroupReport extends TotalLag {
-  readonly id: string;
-  readonly topics: readonly string[];
-  readonly verdict: Verdict;
-  /** Of the offsets at the time of the verdict. Not in the report of a topic's readers. */
-  readonly offsetSum?: number;
-  /** How many offsets that sum has. */
-  readonly partitionCount?: number;
-}
-
 export interface Activity {
   readonly errorCode: number;
   /** Arrays, because there can be tens of thousands. */
@@ -45,7 +32,6 @@ export interface Activity {
   readonly lacksRates?: boolean;
   /** Beside the topics. Missing until this node has measured its groups. */
   readonly readers?: readonly (readonly [groupId: string, ...topics: string[]])[];
-  readonly groups?: readonly GroupReport[];
   readonly clients?: readonly ConnectedClient[];
 }
 
@@ -57,17 +43,11 @@ export async function localActivity(
   { of, names }: ActivityRequest,
 ): Promise<Activity> {
   if (of === null) return { errorCode: code("UNSUPPORTED_VERSION") };
-  const steps = { topics: topicsOf, readers: readersOf, groups: groupsOf, clients: clientsOf }[of](
-    services,
-    monitor,
-    names,
-  );
+  const steps = of === "topics" ? topicsOf(services, monitor, names) : clientsOf(services, monitor);
   return { errorCode: 0, ...(await inSlices(services.clock, `report of ${of}`, steps)) };
 }
 
 type Report = Steps<Omit<Activity, "errorCode">>;
-
-const topicsIn = ({ partitions }: Progress): string[] => [...new Set(partitions.map(({ topic }) => topic))];
 
 function* topicsOf({ replicas, image }: Services, monitor: Monitor, [only]: readonly string[]): Report {
   const topics: [string, ...TopicFigures][] = [];
@@ -88,40 +68,14 @@ function* topicsOf({ replicas, image }: Services, monitor: Monitor, [only]: read
     yield;
   }
   const lacksRates = !monitor.hasRates;
-  if (!monitor.hasProgress) return { topics, lacksRates };
+  if (monitor.lags === null) return { topics, lacksRates };
   const readers: [string, ...string[]][] = [];
-  yield* eachStep(monitor.progress, ([id, progress]) => {
-    const read = topicsIn(progress).filter((name) => only === undefined || name === only);
+  yield* eachStep(monitor.lags, ([id, partitions]) => {
+    const all = new Set(partitions.map(({ topic }) => topic));
+    const read = [...all].filter((name) => only === undefined || name === only);
     if (read.length > 0) readers.push([id, ...read]);
   });
   return { topics, lacksRates, readers };
-}
-
-function* readersOf(_: Services, monitor: Monitor, [topic]: readonly string[]): Report {
-  const groups: GroupReport[] = [];
-  yield* eachStep(monitor.progress, ([id, progress]) => {
-    const own = progress.partitions.filter((each) => each.topic === topic);
-    if (own.length > 0) groups.push({ id, topics: topicsIn(progress), verdict: progress.verdict, ...totalLag(own) });
-  });
-  return { groups };
-}
-
-function* groupsOf(_: Services, monitor: Monitor, ids: readonly string[]): Report {
-  const groups: GroupReport[] = [];
-  yield* eachStep(ids, (id) => {
-    const progress = monitor.progress.get(id);
-    if (progress === undefined) return;
-    const { verdict, partitions } = progress;
-    groups.push({
-      id,
-      topics: topicsIn(progress),
-      verdict,
-      offsetSum: offsetSumOf(partitions),
-      partitionCount: partitions.length,
-      ...totalLag(partitions),
-    });
-  });
-  return { groups };
 }
 
 function* clientsOf({ connections = [], clock, nodeId }: Services, monitor: Monitor): Report {

@@ -10,7 +10,6 @@ import type { Traffic } from "../../../broker/partition/traffic.ts";
 import { type LazyFamily, lazily, sample } from "../../../common/http/exposition.ts";
 import type { GroupHistory, TrafficSample } from "../api-types.ts";
 import type { PartitionLag, TimestampCache } from "../kafka/lag.ts";
-import { advance, type Progress } from "./progress.ts";
 import { RateMeter } from "./rates.ts";
 
 export const INTERVAL_MS = 5_000;
@@ -32,10 +31,8 @@ export class Monitor {
   readonly timestamps: TimestampCache = new Map();
   traffic: readonly TrafficSample[] = [];
   lagHistories: ReadonlyMap<string, LagHistory> = new Map();
-  /** Of every group that this node coordinates. */
-  progress: ReadonlyMap<string, Progress> = new Map();
-  /** False before the first measurement, and while the coordinator is loading. */
-  hasProgress = false;
+  /** Of every group that this node coordinates. Null before the first measurement, and while the coordinator loads. */
+  lags: ReadonlyMap<string, readonly PartitionLag[]> | null = null;
   /** False before the first sample. */
   hasRates = false;
   readonly topicRates = new RateMeter<Traffic>((each) => [each.messagesIn, each.bytesIn, each.bytesOut]);
@@ -44,7 +41,6 @@ export class Monitor {
     each.bytesIn,
     each.bytesOut,
   ]);
-  #lags: ReadonlyMap<string, readonly PartitionLag[]> = new Map();
   #counters: Counters = { recordsIn: 0, bytesIn: 0, bytesOut: 0, requests: 0 };
   #produceRequests = 0;
   #node: { readonly services: Services; readonly peers: Peers } | null = null;
@@ -93,19 +89,8 @@ export class Monitor {
     if (!node?.services.image().topicsByName.has(CONSUMER_OFFSETS)) return;
     const { measureOwnGroups } = await import("./own-groups.ts");
     const groups = await measureOwnGroups(node.services, node.peers, this.timestamps);
-    if (groups === null) {
-      this.#lags = new Map();
-      this.progress = new Map();
-      this.hasProgress = false;
-      return;
-    }
-    this.#lags = new Map(groups.map(({ id, partitions }) => [id, partitions]));
-    const progress = mapSteps(groups, ({ id, partitions, isStopped, isEmpty }): [string, Progress] => [
-      id,
-      advance(this.progress.get(id), timeMs, partitions, isStopped, isEmpty),
-    ]);
-    this.progress = new Map(await inSlices(node.services.clock, "lag history", progress));
-    this.hasProgress = true;
+    this.lags = groups && new Map(groups.map(({ id, partitions }) => [id, partitions]));
+    if (groups === null) return;
     const histories = mapSteps(groups.slice(0, GROUPS_MAX), ({ id, partitions, total }): [string, LagHistory] => {
       const before = this.lagHistories.get(id);
       const topics = [...new Set([...(before?.topics ?? []), ...partitions.map(({ topic }) => topic)])];
@@ -116,7 +101,7 @@ export class Monitor {
 
   /** As of the last measurement. */
   lagMetrics(): LazyFamily[] {
-    return lagFamilies(this.#lags);
+    return lagFamilies(this.lags ?? new Map());
   }
 
   #sampleTraffic({ replicas, requestMetrics }: Services, timeMs: number, seconds: number): void {

@@ -14,9 +14,6 @@ export interface GroupLag {
   readonly id: string;
   readonly partitions: readonly PartitionLag[];
   readonly total: Lag;
-  /** All its members have left. */
-  readonly isStopped: boolean;
-  readonly isEmpty: boolean;
 }
 
 /** Null while the coordinator is loading. */
@@ -32,13 +29,13 @@ export async function measureOwnGroups(
   const offsets: StoredOffset[][] = [];
   for (let from = 0; from < groups.length; from += GROUPS_PER_STEP) {
     const some = groups.slice(from, from + GROUPS_PER_STEP);
-    offsets.push(...(await Promise.all(some.map(({ group }) => storedOffsets(session, group).catch(orElse([]))))));
+    offsets.push(...(await Promise.all(some.map((group) => storedOffsets(session, group).catch(orElse([]))))));
     if (slices.isOver()) await slices.next();
   }
   const lags = await measureLag(session, offsets, cache);
-  const totals = mapSteps(groups.entries(), ([index, { group, isStopped }]) => {
+  const totals = mapSteps(groups.entries(), ([index, group]) => {
     const partitions = lags[index] ?? [];
-    return { id: group.id, partitions, total: totalLag(partitions), isStopped, isEmpty: group.state === "Empty" };
+    return { id: group.id, partitions, total: totalLag(partitions) };
   });
   return inSlices(services.clock, LAG_WORK, totals);
 }

@@ -27,12 +27,9 @@ export const topicActivity = {
 
 const knownLag = object({ lag: integer, unknownPartitions: integer });
 
-export const verdict = object<Admin.Verdict>({
-  state: oneOf("keeping-up", "catching-up", "falling-behind", "stalled", "unknown"),
-  lagPerSecond: rate,
-  caughtUpInSeconds: nullable(integer),
-  stall: nullable(object({ topic: text, partition: integer, offset: integer, sinceMs: integer, count: integer })),
-});
+export const stall = nullable(
+  object<Admin.Stall>({ topic: text, partition: integer, offset: integer, sinceMs: integer, count: integer }),
+);
 
 export const setting = object<Setting>({
   name: text,
@@ -115,7 +112,7 @@ export const adminResponses: {
   readonly [Key in keyof Admin.AdminRoutes]: SchemaOf<Admin.AdminRoutes[Key]["response"]>;
 } = {
   "GET /api/v1/topics/:topic/groups": page(
-    object<Admin.TopicGroup>({ id: text, lag: nullable(integer), lagSeconds: rate, knownLag, verdict }, ["knownLag"]),
+    object<Admin.TopicGroup>({ id: text, lag: nullable(integer), lagSeconds: rate, knownLag, stall }, ["knownLag"]),
   ),
   "GET /api/v1/brokers/:broker/space": object({
     items: list(

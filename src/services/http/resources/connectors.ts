@@ -10,7 +10,7 @@ import type { ConnectorSummary } from "../connect-types.ts";
 import type { Session } from "../kafka/session.ts";
 import { flag, name, object, text } from "../requests/schemas.ts";
 import { type Resource, route } from "./route.ts";
-import { applicationsOf } from "./verdicts.ts";
+import { applicationsOf } from "./stalls.ts";
 
 /** Without a worker's address, the names and states in Connect's status topics are all that is known. */
 async function reportedConnectors(session: Session): Promise<ConnectorSummary[]> {

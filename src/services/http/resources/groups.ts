@@ -16,15 +16,16 @@ import {
   storedOffsets,
 } from "../kafka/groups.ts";
 import { measureLag, type PartitionLag, totalLag, withAllPartitions } from "../kafka/lag.ts";
-import { LATEST, listOffsets } from "../kafka/partitions.ts";
+import { describeTopic, LATEST, listOffsets } from "../kafka/partitions.ts";
 import { Session } from "../kafka/session.ts";
 import { LAG_INTERVAL_MS } from "../monitor/monitor.ts";
 import { hasOnlySkippedRecords } from "./blocked.ts";
 import { resetOffsets, resetSchema } from "./reset-offsets.ts";
-import { type Gateway, idQuery, type Resource, route } from "./route.ts";
+import { type Gateway, idQuery, pageOf, type Resource, route, searchQuery } from "./route.ts";
 import { sortedPage, sortQuery } from "./sorting.ts";
+import { stallsOf } from "./stalls.ts";
+import { readersOf } from "./topic-activity.ts";
 import { blockingTransaction } from "./transactions.ts";
-import { verdictsOf } from "./verdicts.ts";
 
 export const groups: Resource = async (app, { monitor, history }) => {
   route(
@@ -54,7 +55,7 @@ export const groups: Resource = async (app, { monitor, history }) => {
         details.map(([, offsets]) => offsets),
         monitor.timestamps,
       );
-      const verdictOf = await verdictsOf(session, history, page.items);
+      const stallOf = await stallsOf(session);
       const items = page.items.map((group, index) => {
         const members = details[index]?.[0]?.members;
         const own = lags[index] ?? [];
@@ -63,7 +64,7 @@ export const groups: Resource = async (app, { monitor, history }) => {
           members: members?.length ?? null,
           topics: topicsOf([...own, ...assigned(session, members ?? [])]),
           ...totalLag(own),
-          verdict: verdictOf(group.id, own),
+          stall: stallOf(group.id, own),
         };
       });
       return { items, total: page.total, missingBrokers };
@@ -79,13 +80,30 @@ export const groups: Resource = async (app, { monitor, history }) => {
       const [membership, stored] = await Promise.all([membershipOf(session, group), storedOffsets(session, group)]);
       const [lags = []] = await measureLag(session, [stored], monitor.timestamps);
       const offsets = await offsetsOf(session, work.slices, lags, membership.members);
-      const verdict = (await verdictsOf(session, history, [group]))(name, lags);
+      const stall = (await stallsOf(session))(name, lags);
       const { assignor, members } = membership;
-      return { ...group, assignor, members, topics: topicsOf(offsets), offsets, ...totalLag(lags), verdict };
+      return { ...group, assignor, members, topics: topicsOf(offsets), offsets, ...totalLag(lags), stall };
     },
   );
 
+  await app.register(topicGroups, { monitor, history });
   await app.register(groupActions, { history });
+};
+
+const topicGroups: FastifyPluginAsync<Pick<Gateway, "monitor" | "history">> = async (app, { monitor, history }) => {
+  const readers = { summary: "List the groups that have offsets for a topic", query: searchQuery };
+  route(app, "GET /api/v1/topics/:topic/groups", readers, async ({ session, work, name, query }) => {
+    await describeTopic(session, name);
+    const { groups: all, missingBrokers } = await readersOf(session, history, name);
+    const page = pageOf(all, query, ({ id }) => id);
+    const offsets = await work.slices.map(page.items, (group) => storedOffsets(session, group).catch(orElse([])));
+    const inTopic = offsets.map((own) => own.filter(({ topic }) => topic === name));
+    const [lags, stallOf] = await Promise.all([measureLag(session, inTopic, monitor.timestamps), stallsOf(session)]);
+    const items = page.items.map(({ id }, index) => {
+      return { id, ...totalLag(lags[index] ?? []), stall: stallOf(id, offsets[index] ?? []) };
+    });
+    return { items, total: page.total, missingBrokers };
+  });
 };
 
 const groupActions: FastifyPluginAsync<Pick<Gateway, "history">> = async (app, { history }) => {
@@ -172,7 +190,7 @@ async function offsetsOf(
     const blockedBy = isBlocked ? await blockingTransaction(session, each, lastStable) : null;
     return { ...each, memberId: ownerOf(each), blockedBy };
   });
-  const unknown = { offset: null, lag: null, lagSeconds: null, blockedBy: null };
+  const unknown = { offset: null, startOffset: null, lag: null, lagSeconds: null, blockedBy: null };
   const withoutOffset = unstarted.map((each): GroupOffset => {
     return { ...each, ...unknown, endOffset: ends.get(each), memberId: ownerOf(each) };
   });

@@ -1,7 +1,7 @@
 /** What the console offers unasked: a sample for the produce form, and the groups that need attention. */
 import { SCHEMAS_TOPIC } from "../../registry/records.ts";
 import { pageOf, pageQuery, type Resource, route } from "./route.ts";
-import { applicationsOf } from "./verdicts.ts";
+import { applicationsOf } from "./stalls.ts";
 
 export const hints: Resource = async (app) => {
   const samples = { summary: "A sample key and value, from the latest schemas of the topic's subjects" };

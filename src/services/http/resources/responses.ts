@@ -3,7 +3,7 @@
 import type { ErrorBody } from "../../../common/http/error-body.ts";
 import type { Decoded, SearchSummary, Tally, UnreadPartition } from "../../search/types.ts";
 import type * as Api from "../api-types.ts";
-import { acl, adminResponses, setting, topicActivity, verdict } from "./admin-responses.ts";
+import { acl, adminResponses, setting, stall, topicActivity } from "./admin-responses.ts";
 import { balanceResponses } from "./balance-responses.ts";
 import { connectResponses } from "./connect-responses.ts";
 import { mirrorResponses } from "./mirror-responses.ts";
@@ -200,7 +200,7 @@ const group = {
   state: text,
   coordinator: integer,
   topics: list(text),
-  verdict,
+  stall,
   ...lag,
   knownLag: object({ lag: integer, unknownPartitions: integer }),
 };
@@ -224,6 +224,7 @@ const groupOffset = object<Api.GroupOffset>({
   ...topicPartition,
   ...lag,
   offset: knownInteger,
+  startOffset: knownInteger,
   endOffset: knownInteger,
   memberId: knownText,
   blockedBy: nullable(blocking),

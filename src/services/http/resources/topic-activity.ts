@@ -2,12 +2,12 @@
 import { eachStep, inSlices, type Steps } from "../../../../base/slices.ts";
 import type { TopicImage } from "../../../broker/metadata/image.ts";
 import { CONSUMER_OFFSETS } from "../../../broker/metadata/topic-names.ts";
-import type { TopicActivity, TopicGroup } from "../admin-types.ts";
+import type { TopicActivity } from "../admin-types.ts";
+import { type ListedGroup, listGroups } from "../kafka/groups.ts";
 import type { Session } from "../kafka/session.ts";
 import type { TopicFigures } from "../monitor/activity.ts";
 import type { HistoryReader } from "../monitor/history-reader.ts";
 import { rounded } from "../monitor/rates.ts";
-import { stallsOf, visibleVerdict } from "./verdicts.ts";
 
 /** `records` is for sorting: it is not read after the acknowledged writes, as an offset request is. */
 export type ActivityOf = (topic: TopicImage) => TopicActivity & { readonly records: number | null };
@@ -72,32 +72,24 @@ export async function topicActivity(
   };
 }
 
-export async function groupsOfTopic(
+/** The groups that the caller may describe, and that had an offset in the topic at the last lag measurement. */
+export async function readersOf(
   session: Session,
   history: HistoryReader,
   topic: string,
-): Promise<{ groups: TopicGroup[]; missingBrokers: number[] }> {
-  const [{ reports, missingBrokers }, stalls] = await Promise.all([
-    history.activity(session.liveBrokers, { of: "readers", names: [topic] }),
-    stallsOf(session),
+): Promise<{ groups: ListedGroup[]; missingBrokers: number[] }> {
+  const [activity, listed] = await Promise.all([
+    history.activity(session.liveBrokers, { of: "topics", names: [topic] }),
+    listGroups(session),
   ]);
-  const groups: TopicGroup[] = [];
-  const steps = eachStep(
-    reports.values().flatMap((report) => report.groups ?? []),
-    (group) => {
-      const { id, lag, lagSeconds, knownLag } = group;
-      if (session.may("DESCRIBE", "GROUP", id))
-        groups.push({
-          id,
-          lag,
-          lagSeconds,
-          ...(knownLag && { knownLag }),
-          verdict: visibleVerdict(session, id, group, stalls),
-        });
-    },
-  );
+  const ids = new Set(activity.reports.values().flatMap(({ readers = [] }) => readers.map(([id]) => id)));
+  const groups: ListedGroup[] = [];
+  const steps = eachStep(listed.groups, (group) => {
+    if (ids.has(group.id) && session.may("DESCRIBE", "GROUP", group.id)) groups.push(group);
+  });
   await inSlices(session.services.clock, WORK, steps);
-  return { groups, missingBrokers: missingCoordinators(session, missingBrokers) };
+  const missing = new Set([...activity.missingBrokers, ...listed.missingBrokers]);
+  return { groups, missingBrokers: missingCoordinators(session, [...missing]) };
 }
 
 function missingCoordinators({ image }: Session, missingBrokers: readonly number[]): number[] {

@@ -21,10 +21,10 @@ import type { Session } from "../kafka/session.ts";
 import { flag, INT32_MAX, integer, name as nameSchema, object } from "../requests/schemas.ts";
 import { problemOf, unhealthyPartitions } from "./health.ts";
 import { readOnlyOf } from "./read-only.ts";
-import { known, pageOf, pageQuery, type Resource, route, searchQuery } from "./route.ts";
+import { known, pageOf, pageQuery, type Resource, route } from "./route.ts";
 import { settingsOf, settingValue } from "./settings.ts";
 import { sortedPage, sortQuery } from "./sorting.ts";
-import { type ActivityOf, groupsOfTopic, noActivity, topicActivity } from "./topic-activity.ts";
+import { type ActivityOf, noActivity, topicActivity } from "./topic-activity.ts";
 
 const { timeoutMs } = limits;
 const BROKER_DEFAULT = -1;
@@ -98,13 +98,6 @@ export const topics: Resource = async (app, { history }) => {
   route(app, "GET /api/v1/topics/:topic", { summary: "Describe a topic" }, async ({ session, name }) => {
     const topic = await describeTopic(session, name);
     return (await summarize(session, [topic], await topicActivity(session, history, name)))[0] as TopicSummary;
-  });
-
-  const readers = { summary: "List the groups that have offsets for a topic", query: searchQuery };
-  route(app, "GET /api/v1/topics/:topic/groups", readers, async ({ session, name, query }) => {
-    await describeTopic(session, name);
-    const { groups, missingBrokers } = await groupsOfTopic(session, history, name);
-    return { ...pageOf(groups, query, ({ id }) => id), missingBrokers };
   });
 
   route(app, "DELETE /api/v1/topics/:topic", { summary: "Delete a topic", status: 204 }, async ({ session, name }) => {
