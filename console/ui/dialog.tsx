@@ -103,6 +103,9 @@ export function FormDialog(props: FormDialogProps): JSX.Element {
   const run = async (form: HTMLFormElement): Promise<void> => {
     setBusy(true);
     setFailure(null);
+    // An import or a replay is many requests of this page, so leaving it would stop the change halfway.
+    const warn = (event: Event): void => event.preventDefault();
+    addEventListener("beforeunload", warn);
     try {
       const outcome = await submit(valuesOf(form));
       if (outcome === null) return;
@@ -117,6 +120,7 @@ export function FormDialog(props: FormDialogProps): JSX.Element {
       // A part of the change may have been made.
       refreshAll();
     } finally {
+      removeEventListener("beforeunload", warn);
       setBusy(false);
     }
   };

@@ -182,8 +182,17 @@ export function searchFlows(site: () => Site, bootstrap: () => string): void {
       await button(page, "Import").click();
       await field(page, "File").setInputFiles(file);
       await screenshots(page, "import");
+      const asksBeforeLeaving = () =>
+        page.evaluate(() => !dispatchEvent(new Event("beforeunload", { cancelable: true })));
+      let askedWhileSending = false;
+      await page.route("**/api/v1/topics/imported/records*", async (route) => {
+        if (route.request().method() === "POST") askedWhileSending = await asksBeforeLeaving();
+        await route.continue();
+      });
       await submit(page, "Import");
       await sees(page, "Imported 3 records to imported; left out 2 aborted or open");
+      await page.unrouteAll({ behavior: "ignoreErrors" });
+      expect([askedWhileSending, await asksBeforeLeaving()]).toEqual([true, false]);
       expect(await stored("imported")).toEqual(originals.slice(0, 3));
     }).finally(() => producer.disconnect());
   });
