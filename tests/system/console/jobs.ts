@@ -150,7 +150,7 @@ export function jobs(site: () => Site, worker): void {
       numbered(100).map((value) => ({ value, partition: 1, timestamp: `${Date.now() - DAY_MS}` })),
     );
     await open("/groups", async (page) => {
-      await rows(page, /^growing/).click();
+      await link(page, "growing").click();
       await rows(region(page, "Offsets"), /^grown-1.*none100–/).waitFor();
       await sees(page, "No offset in 1 partition.");
       expect(await region(page, "Offsets").getByRole("link").allInnerTexts()).toEqual(["grown-0"]);

@@ -213,7 +213,9 @@ inBrowser("on one node", () => {
     await queue.run({ eachMessage() {} });
     await site.send("jobs", messagesOf(numbered(5)));
     await open("/groups", async (page) => {
-      await rows(page, /^workers.*share/).click();
+      await rows(page, /^workers.*share/)
+        .getByText("share")
+        .click();
       await rows(region(page, "Members"), /^thumbnailer.*jobs \(0\)/).waitFor();
       await rows(region(page, "Offsets"), /^jobs-0thumbnailer\d50/).waitFor();
       await queue.disconnect();
@@ -242,7 +244,9 @@ inBrowser("on one node", () => {
     const app = new Streams(builder.build(), { "application.id": "copier", ...config }, { logger });
     await app.start();
     await open("/groups", async (page) => {
-      await rows(page, /^copier.*streams/).click();
+      await rows(page, /^copier.*streams/)
+        .getByText("streams")
+        .click();
       await rows(region(page, "Members"), "lines (0, 1)").waitFor();
       await sees(region(page, "Subtopology 0"), /^0_1: lag 0$/);
       await app.close();
