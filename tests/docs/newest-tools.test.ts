@@ -16,7 +16,7 @@ import { checkWordCount } from "../system/package/support/streams.ts";
 import { checkManualExamples } from "../system/test-kit/manual.ts";
 
 /** Raise these before a release. */
-const NEWEST = { node: "26.15.1", npm: "12.2.3", pnpm: "12.31.0" };
+const NEWEST = { node: "26.15.1", npm: "12.2.3", pnpm: "12.32.0" };
 const TIMEOUT_MS = 1_200_000;
 
 const [npmInstall] = blocks("docs/packages.md", "");
