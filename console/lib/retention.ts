@@ -38,25 +38,30 @@ export async function lossBy(
   const [threat] = threatsOf(view(before), view({ ...before, [name]: value }));
   if (threat === undefined) return null;
   if (kind === "broker")
-    return `When ${threat.cause}, every topic without a value of its own loses the records that this does not retain.`;
+    return `When ${threat.cause}, every topic without a value of its own can lose the records that this does not retain.`;
   const topicPath = path.replace(/\/settings$/, "");
   const loss = await topicLoss(topicPath, threat, name === "retention.ms" ? Number(value) : null);
   if (loss === null || !name.startsWith("retention.")) return loss;
   const query = `${name === "retention.ms" ? "retentionMs" : "retentionBytes"}=${Number(value)}`;
   const preview = await request<RetentionPreview>("GET", `${topicPath}/retention-preview?${query}`).catch(() => null);
-  return `${loss} ${effectText(preview)}`;
+  return `${loss} ${SEGMENTS_TEXT} ${effectText(preview)}`;
 }
 
 const GROUPS_NAMED_MAX = 5;
+const SEGMENTS_TEXT = "Retention deletes whole segments, so records beyond it can stay for longer.";
 
-/** The preview has neither the records that expire later, nor the groups without an offset in the topic. */
+/** The preview has neither the records that expire later, nor the partitions where a group has no offset. */
 function effectText(preview: RetentionPreview | null): string {
   if (preview === null) return "Whether groups would lose unread records could not be checked.";
   const { groups, hasAllGroups } = preview;
   const losses = groups
     .slice(0, GROUPS_NAMED_MAX)
-    .map(({ id, records }) => `Group ${id} would lose up to ${plural(records, "unread record")} now.`);
-  if (groups.length > losses.length) losses.push(`So would ${plural(groups.length - losses.length, "more group")}.`);
+    .map(
+      ({ id, records }) =>
+        `Group ${id} has not committed up to ${plural(records, "record")} that could be deleted now.`,
+    );
+  if (groups.length > losses.length)
+    losses.push(`The same holds for ${plural(groups.length - losses.length, "more group")}.`);
   if (!hasAllGroups) losses.push("Not all groups could be checked.");
   return [...losses, "Any group loses the records that it does not read in time."].join(" ");
 }
@@ -68,16 +73,16 @@ async function topicLoss(path: string, { cause, beyond }: Threat, retentionMs: n
   if (beyond !== undefined && "bytes" in beyond) {
     const isTiered = (await settingsAt(`${path}/settings`))["remote.storage.enable"] === "true";
     if (!isTiered && (sizeBytes ?? Infinity) <= beyond.bytes) return null;
-    return `Each partition keeps about ${bytes(beyond.bytes)}. The oldest of ${all} are deleted beyond that.`;
+    return `Beyond ${bytes(beyond.bytes)} in a partition, the oldest of ${all} can be deleted.`;
   }
-  if (retentionMs === null) return `When ${cause}, any of ${all} that this does not retain are deleted.`;
-  const kept = `Records are kept for ${retentionMs < 1_000 ? `${retentionMs} ms` : duration(retentionMs)}.`;
+  if (retentionMs === null) return `When ${cause}, any of ${all} that this does not retain can be deleted.`;
+  const kept = `Records expire after ${retentionMs < 1_000 ? `${retentionMs} ms` : duration(retentionMs)}.`;
   const preview = { dryRun: true, beforeTimestamp: Math.max(0, Date.now() + EXPIRY_MARGIN_MS - retentionMs) };
   // The preview needs the ACL Delete, and a leader for every partition.
   const mayPreview = await mayOnTopic("DELETE", name);
   const plan = mayPreview ? await request<Purged>("POST", `${path}/purge`, preview).catch(() => null) : null;
-  if (plan === null) return `${kept} All older ones of ${all} are deleted.`;
+  if (plan === null) return `${kept} All older ones of ${all} can be deleted.`;
   const expiring = sum(plan.partitions.map((each) => each.records));
   if (expiring === 0 && beyond !== undefined) return null;
-  return `${kept} That deletes ${recordsAtMost(expiring)} of ${count(records)} now or within an hour.`;
+  return `${kept} That can delete ${recordsAtMost(expiring)} of ${count(records)} now or within an hour.`;
 }

@@ -166,13 +166,13 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "Retention will soon delete {{ $value }} records of {{ $labels.topic }} that group {{ $labels.group }} has not read."
+          summary: "Group {{ $labels.group }} has not committed {{ $value }} records of {{ $labels.topic }} near or beyond its retention."
       - alert: OdradekUnreadRecordsDeleted
         # finding: unread-deleted
         expr: sum by (job, group, topic) (odradek_group_unread_deleted_records) > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} records of {{ $labels.topic }} were deleted before group {{ $labels.group }} read them."
+          summary: "{{ $value }} records of {{ $labels.topic }} were deleted before group {{ $labels.group }} committed them."
       - alert: OdradekDiskStalled
         # finding: disk-stalled
         expr: odradek_log_directory_state{state="stalled"} == 1

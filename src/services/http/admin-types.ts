@@ -70,7 +70,7 @@ export interface RetentionPreview {
   readonly records: number;
   /** On the disks of all replicas together. */
   readonly bytes: number;
-  /** How many of the records each group has not read, most first. */
+  /** How many of the records each group has not committed in the partitions where it has an offset, most first. */
   readonly groups: readonly { readonly id: string; readonly records: number }[];
   /** False if a coordinator did not respond, or the caller may not describe a group that is affected. */
   readonly hasAllGroups: boolean;

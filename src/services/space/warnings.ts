@@ -70,12 +70,14 @@ export function blockedText({ blocked }: SpaceOutlook): string {
   );
 }
 
+/** A consumer may have fetched the records without committing them, which the broker cannot see. */
 export function deletedText({ group, topic, deleted }: UnreadRecords): string {
-  return `Group ${group} has lost ${counted(deleted, "record")} of topic ${topic}, deleted before the group had read that far.`;
+  return `Group ${group} may have lost ${counted(deleted, "record")} of topic ${topic}, deleted before the group had committed that far.`;
 }
 
+/** Retention waits for a whole segment to pass its limit, unless the disk is about to fill. */
 export function expiringText({ group, topic, expiring }: UnreadRecords): string {
-  return `Retention will soon delete ${counted(expiring, "record")} of topic ${topic} that group ${group} has not read.`;
+  return `Group ${group} has not committed ${counted(expiring, "record")} of topic ${topic} near or beyond the limit of its retention.`;
 }
 
 function timeText(ms: number): string {

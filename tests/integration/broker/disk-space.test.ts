@@ -412,10 +412,10 @@ test.each(["billing", "queue"])(
     expect(await findings()).toBe("");
     await wait(42_000);
     expect(await findings()).toBe(
-      `risk unread-expiring: Retention will soon delete 7 records of topic t that group ${group} has not read.`,
+      `risk unread-expiring: Group ${group} has not committed 7 records of topic t near or beyond the limit of its retention.`,
     );
     await wait(15_000);
-    const lost = `Group ${group} has lost 7 records of topic t`;
+    const lost = `Group ${group} may have lost 7 records of topic t`;
     expect(node.lines.filter((line) => line.includes(lost))).toHaveLength(1);
     expect(await findings()).toStartWith(`risk unread-deleted: ${lost}`);
     const metric = metricsOf(node.broker.services).find(({ name }) => name === "odradek_group_unread_deleted_records");
@@ -452,7 +452,7 @@ test("unread records in the remote tier are counted without a download of segmen
   await wait(70_000);
   expect(await findings()).toBe("");
   await wait(15_000);
-  expect(await findings()).toContain("will soon delete 40 records");
+  expect(await findings()).toContain("has not committed 40 records");
   expect(requests.mock.calls.filter(([key]) => /(log|index|indexes)$/.test(key))).toEqual([]);
 });
 

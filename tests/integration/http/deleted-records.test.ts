@@ -105,3 +105,16 @@ test("every node previews a retention, and undoes a reset", async () => {
   }
   expect((await call("GET /brokers/9/space")).status).toBe(404);
 });
+
+test("a retention's preview counts nothing for a group in a partition where it has no offset", async () => {
+  await call("POST /topics", { name: "partial", partitions: 2, replicationFactor: 3 });
+  await cluster.settled();
+  for (const partition of [0, 1]) {
+    const records = numbers(5).map((n) => ({ value: String(n), partition }));
+    await until(async () => (await call("POST /topics/partial/records", { records })).status === 200);
+  }
+  const own = await instance(call, "partial");
+  await own("POST /offsets", { offsets: [{ topic: "partial", partition: 0, offset: 2 }] });
+  const { body } = await call("GET /topics/partial/retention-preview?retentionBytes=0");
+  expect(body).toMatchObject({ records: 10, groups: [{ id: "partial", records: 2 }] });
+});

@@ -94,7 +94,7 @@ test.if(canMount).each(isLong ? [[1, 0], [3, 0], ...mixed] : [[1, 0]])(
     await consume();
     await blocked;
     await allRead();
-    for (const { output } of cluster.nodes) expect(output).not.toMatch(/is full|has lost|corrupt/);
+    for (const { output } of cluster.nodes) expect(output).not.toMatch(/is full|(has|have) lost|corrupt/);
   },
   800_000,
 );

@@ -165,7 +165,7 @@ export function editingFlows(site, worker) {
       await page.keyboard.press("Enter");
       await sees(
         dialog(page),
-        "of 2 now or within an hour. Any group loses the records that it does not read in time.",
+        "of 2 now or within an hour. Retention deletes whole segments, so records beyond it can stay for longer. Any group loses the records that it does not read in time.",
       );
       await button(dialog(page), "Cancel").click();
       await button(page, "Edit retention.ms").click();
@@ -175,8 +175,8 @@ export function editingFlows(site, worker) {
       await button(page, "Edit retention.ms").click();
       await field(page, "Value").fill("7");
       await page.keyboard.press("Enter");
-      await sees(dialog(page), "kept for 7 ms. That deletes up to 2 records of 2");
-      await sees(dialog(page), "Group keeper would lose up to 1 unread record now.");
+      await sees(dialog(page), "expire after 7 ms. That can delete up to 2 records of 2");
+      await sees(dialog(page), "Group keeper has not committed up to 1 record that could be deleted now.");
       expect(await button(page, "Save and delete records").isDisabled()).toBe(true);
       await field(page, "Type the setting's name to confirm").fill("retention.ms");
       await submit(page, "Save and delete records");

@@ -132,7 +132,7 @@ export function jobs(site: () => Site, worker): void {
       await link(page, "Settings").click();
       await button(page, "Reset retention.ms").click();
       await button(dialog(page), "Reset setting").click();
-      await sees(dialog(page), "kept for 7 d. That deletes up to 2 records of 3");
+      await sees(dialog(page), "expire after 7 d. That can delete up to 2 records of 3");
       await rows(page, /^retention\.ms-1/).waitFor();
       await field(page, "Type the setting's name to confirm").fill("retention.ms");
       await submit(page, "Reset and delete records");

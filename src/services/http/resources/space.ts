@@ -31,7 +31,7 @@ export const space: Resource = async (app) => {
   });
 
   const ofTopic = {
-    summary: "What a retention would delete now, and which groups have not read that",
+    summary: "What is beyond a retention now, and which groups have not committed that",
     query: { retentionMs: integer(-1), retentionBytes: integer(-1) },
   };
   route(app, "GET /api/v1/topics/:topic/retention-preview", ofTopic, ({ session, name, query }) =>
@@ -55,10 +55,11 @@ async function preview(session: Session, name: string, query: RetentionQuery): P
   const cuts = responses.flatMap((each) => each.cuts ?? []);
   if (cuts.length !== topic.partitions.size)
     throw new KafkaError("LEADER_NOT_AVAILABLE", `A partition of ${name} has no leader.`);
+  // Where a group has no offset, its position is unknown. As in its lag, that partition is in no total.
   const recordsFrom = (offsets: ReadonlyMap<number, number>): number =>
     cuts.reduce(
       (sum, { partition, fromOffset, toOffset }) =>
-        sum + Math.max(0, toOffset - Math.max(fromOffset, offsets.get(partition) ?? 0)),
+        sum + Math.max(0, toOffset - Math.max(fromOffset, offsets.get(partition) ?? Infinity)),
       0,
     );
   const readers = await findReaders(session.services, session.peers).catch(orElse(null));
@@ -69,7 +70,7 @@ async function preview(session: Session, name: string, query: RetentionQuery): P
   const groups = losers.filter(({ id }) => session.may("DESCRIBE", "GROUP", id));
   const bytes = cuts.reduce((sum, cut) => sum + cut.bytes, 0);
   return {
-    records: recordsFrom(new Map()),
+    records: recordsFrom(new Map(cuts.map(({ partition }) => [partition, 0]))),
     bytes,
     groups,
     hasAllGroups: readers !== null && groups.length === losers.length,

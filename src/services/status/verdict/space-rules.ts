@@ -109,10 +109,11 @@ function unreadFindings(reported: readonly UnreadRecords[]): Finding[] {
 
 function deletedFinding(records: UnreadRecords): Finding {
   const about = { code: "unread-deleted", subject: records.group, message: deletedText(records) } as const;
-  if (!records.isBelowStart) return { severity: "note", ...about, effect: "The group has gone on after the gap." };
+  if (!records.isBelowStart)
+    return { severity: "note", ...about, effect: "Its offsets have since moved past the gap." };
   return {
     ...about,
-    effect: "A consumer with auto.offset.reset=latest will also skip the records that are left.",
+    effect: "A consumer that reaches the gap with auto.offset.reset=latest also skips the records that are left.",
     fix: "Reset the group's offsets with --shift-by 0, which moves them to the oldest records left. Or delete the group if it is no longer used.",
   };
 }
