@@ -265,7 +265,7 @@ export class SimProducer {
       return { error: "indeterminate", offset: -1 };
     }
     if (partition.errorCode === 0) return { error: "none", offset: partition.baseOffset };
-    return { error: this.scenario.error(partition.errorCode, "Produce"), offset: -1 };
+    return { error: this.scenario.error(partition.errorCode, "Produce"), offset: partition.baseOffset };
   }
 
   /** Handles a response. Returns true if the batch needs no retry. */
@@ -286,8 +286,10 @@ export class SimProducer {
     }
     const isFinal = fatalErrors.has(error);
     this.scenario.world.note(`${batch.id} ${error}`);
-    // With acks=all, this error may also come after the append.
-    const isBefore = definiteErrors.has(error) || (error === "NOT_LEADER_OR_FOLLOWER" && batch.acks !== -1);
+    // This error may also come after the append: with acks=all, and for an acks=1 write that waits for the followers.
+    // The response to that write has its offset.
+    const isNotLeader = error === "NOT_LEADER_OR_FOLLOWER" && batch.acks !== -1 && offset === -1;
+    const isBefore = definiteErrors.has(error) || isNotLeader;
     if (isFinal || (isBefore && !this.plan.retries)) {
       this.markRejected(batch);
       if (isFinal && this.plan.idempotent) this.startOver(); // its sequence numbers would leave a gap

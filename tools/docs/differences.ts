@@ -23,7 +23,7 @@ export const differencesBySubject: Readonly<Record<string, readonly string[]>> =
     "A full disk rejects producers with a retriable error. Apache takes the directory offline.",
     "A replica whose disk is full, stalled or slow [gives up its leadership and leaves the ISR](what-survives-what.md#a-node-that-cannot-write). So does a leader that its followers cannot reach, and [a silent or slow broker](what-survives-what.md#a-silent-or-slow-broker). Apache keeps a leader as long as it sends heartbeats.",
     "A broker that was just paused or cut off may no longer be the leader. If a fetch has no leader epoch and asks for an offset beyond the log's end, that broker returns NOT_LEADER_OR_FOLLOWER instead of OFFSET_OUT_OF_RANGE, so that the consumer does not reset its offset.",
-    "The first `acks=1` writes that a leader gets, and those during its shutdown, are not acknowledged at once. They wait for the followers.",
+    "The first `acks=1` writes that a leader gets, and those during its shutdown, are not acknowledged at once. They wait for the followers. As with `acks=all`, such a write can be stored although it gets NOT_LEADER_OR_FOLLOWER.",
     "An Odradek broker cannot register with all the advertised addresses of another running broker.",
     "A coordinator that may have been replaced returns COORDINATOR_NOT_AVAILABLE. Apache's coordinator responds from its memory, which can be outdated.",
     "Uncompressed records with wrong offset deltas, as an old Sarama sends them, are renumbered. Apache renumbers only compressed ones.",
