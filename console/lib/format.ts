@@ -25,9 +25,11 @@ export const recordsAtMost = (offsets: Maybe): string =>
 export const totalLag = ({ lag, knownLag }: TotalLag): string =>
   knownLag === undefined ? count(lag) : `≥ ${count(knownLag.lag)}`;
 
-/** A partition whose lag is unknown may have an older record. */
-export const totalAge = ({ lagSeconds, knownLag }: TotalLag): string =>
-  knownLag === undefined || lagSeconds === null ? seconds(lagSeconds) : `≥ ${seconds(lagSeconds)}`;
+/** A partition whose lag is unknown may have an older record. So may a share group, which finishes in any order. */
+export const totalAge = ({ type, lagSeconds, knownLag }: TotalLag & { readonly type: string }): string =>
+  lagSeconds !== null && (knownLag !== undefined || (type === "share" && lagSeconds > 0))
+    ? `≥ ${seconds(lagSeconds)}`
+    : seconds(lagSeconds);
 
 /** Of a list that may lack the items of some brokers. */
 export function totalOf({ total, missingBrokers = [] }: Page<unknown>): string {

@@ -7,7 +7,9 @@ type Planned = OffsetReset["offsets"][number];
 const previousInLog = ({ previous, offset, startOffset, lag }: Planned): number =>
   Math.min(Math.max(previous ?? offset, startOffset), offset + lag);
 
-export function effectOf({ offsets }: OffsetReset): string {
+export function effectOf({ offsets }: OffsetReset, isShare = false): string {
+  // Its start offset does not say which of the later records it has finished. A reset forgets them all.
+  if (isShare) return `${plural(sum(offsets.map(({ lag }) => lag)), "record")} to deliver, also if finished before`;
   const moves = offsets.map((each) => each.offset - previousInLog(each));
   const repeated = sum(moves.map((move) => Math.max(0, -move)));
   const unstarted = offsets.filter(({ previous }) => previous === null).length;

@@ -1,14 +1,7 @@
 /** One group: its lag over time, offsets, members and rebalances. */
 
 import type { JSX } from "preact";
-import type {
-  Group,
-  GroupHistory,
-  GroupMember,
-  GroupOffset,
-  Lag,
-  Rebalance,
-} from "../../../src/services/http/api-types.ts";
+import type { Group, GroupHistory, GroupMember, GroupOffset, Rebalance } from "../../../src/services/http/api-types.ts";
 import { groupPath, request } from "../../lib/api.ts";
 import { compact, count, dateTime, duration, seconds, totalAge, totalLag, UNKNOWN } from "../../lib/format.ts";
 import { useAllowsOn } from "../../lib/permissions.tsx";
@@ -130,7 +123,7 @@ function Details({ group }: { group: Group }): JSX.Element {
   );
 }
 
-function lagCharts(history: GroupHistory, current: Lag): JSX.Element {
+function lagCharts(history: GroupHistory, current: Group): JSX.Element {
   // The history ends up to one interval ago. The browser's clock may be behind the node's.
   const lag = [...history.lag, { ...current, timeMs: Math.max(Date.now(), history.lag.at(-1)?.timeMs ?? 0) }];
   const timesMs = lag.map(({ timeMs }) => timeMs);
@@ -146,7 +139,12 @@ function lagCharts(history: GroupHistory, current: Lag): JSX.Element {
         title="Lag in time"
         timesMs={timesMs}
         format={seconds}
-        series={[{ label: "Age of the oldest record", values: lag.map((each) => each.lagSeconds) }]}
+        series={[
+          {
+            label: `Age of the oldest record${current.type === "share" ? ", at least" : ""}`,
+            values: lag.map((each) => each.lagSeconds),
+          },
+        ]}
       />
     </div>
   );
@@ -167,7 +165,7 @@ function blockedNotice(offset: GroupOffset): JSX.Element {
   );
 }
 
-function offsetColumns({ offsets, members }: Group): Column<GroupOffset>[] {
+function offsetColumns({ type, offsets, members }: Group): Column<GroupOffset>[] {
   const lagMax = offsets.reduce((max, { lag }) => Math.max(max, lag ?? 0), 1);
   const clients = new Map(members.map(({ id, clientId }) => [id, clientId]));
   const nextRecords = ({ topic, partition, offset }: GroupOffset): string =>
@@ -185,7 +183,11 @@ function offsetColumns({ offsets, members }: Group): Column<GroupOffset>[] {
         ),
     },
     { title: "Client", class: "clip optional", cell: ({ memberId }) => clients.get(memberId ?? "") ?? UNKNOWN },
-    { title: "Offset", class: "number optional", cell: ({ offset }) => (offset === null ? "none" : count(offset)) },
+    {
+      title: type === "share" ? "Start offset" : "Offset",
+      class: "number optional",
+      cell: ({ offset }) => (offset === null ? "none" : count(offset)),
+    },
     { title: "End offset", class: "number optional", cell: ({ endOffset }) => count(endOffset) },
     {
       title: "Lag",
@@ -196,7 +198,7 @@ function offsetColumns({ offsets, members }: Group): Column<GroupOffset>[] {
         </div>
       ),
     },
-    { title: "Behind", class: "number", cell: ({ lagSeconds }) => seconds(lagSeconds) },
+    { title: "Behind", class: "number", cell: (each) => totalAge({ ...each, type }) },
   ];
 }
 

@@ -24,6 +24,7 @@ export function Reset({ group }: { group: Group }): JSX.Element {
   const [form, setForm] = useState<FormValues>({});
   const [plan, setPlan] = useState<OffsetReset | null>(null);
   const edits = useRef(0);
+  const isShare = group.type === "share";
   const submit = async ({ to, topic, partition, value, time }: FormValues): Promise<string | null> => {
     const editsBefore = edits.current;
     const path = groupPath(group.id, "/reset-offsets");
@@ -31,7 +32,7 @@ export function Reset({ group }: { group: Group }): JSX.Element {
       // The end of the log may have moved since the preview.
       const offsets = plan.offsets.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
       const applied = await request<OffsetReset>("POST", path, { to: "offsets", offsets });
-      return `Reset the offsets of ${plural(applied.offsets.length, "partition")}: ${effectOf(applied)}`;
+      return `Reset the offsets of ${plural(applied.offsets.length, "partition")}: ${effectOf(applied, isShare)}`;
     }
     const result = await request<OffsetReset>("POST", path, {
       to,
@@ -78,7 +79,7 @@ export function Reset({ group }: { group: Group }): JSX.Element {
         </Notice>
       )}
       {plan !== null && (
-        <Card title="Preview" actions={<span class="muted">{effectOf(plan)}</span>}>
+        <Card title="Preview" actions={<span class="muted">{effectOf(plan, isShare)}</span>}>
           <Table
             rows={plan.offsets}
             columns={columns}

@@ -3,7 +3,7 @@
 import type { Preset } from "../../../protocol/acl-presets.ts";
 import type { SpaceOutlook } from "../../../protocol/own/messages/space-report.ts";
 import type { DecodedField } from "../replay/target.ts";
-import type { Acl, Page, PageQuery, Setting, TopicPartition, TotalLag } from "./api-types.ts";
+import type { Acl, GroupType, Page, PageQuery, Setting, TopicPartition, TotalLag } from "./api-types.ts";
 
 /** Averages of the last 15 seconds. */
 export interface Rates {
@@ -39,6 +39,7 @@ export interface Stall extends TopicPartition {
 /** The lag is that in this topic. The stall may be in any of the group's topics. */
 export interface TopicGroup extends TotalLag {
   readonly id: string;
+  readonly type: GroupType;
   readonly stall: Stall | null;
 }
 

@@ -1,5 +1,6 @@
 /** What the HTTP API says before and after records are deleted or skipped, through every node of a cluster. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { Kafka, logLevel } from "../../../src/lib/client.ts";
 import { openTail, rawConnection, startHttpCluster } from "../../harness/http.ts";
 import { until } from "../../harness/wait.ts";
 import { instance, valuesOf } from "./rest-consumer.ts";
@@ -117,4 +118,32 @@ test("a retention's preview counts nothing for a group in a partition where it h
   await own("POST /offsets", { offsets: [{ topic: "partial", partition: 0, offset: 2 }] });
   const { body } = await call("GET /topics/partial/retention-preview?retentionBytes=0");
   expect(body).toMatchObject({ records: 10, groups: [{ id: "partial", records: 2 }] });
+});
+
+test("the records that a share group has acknowledged are in neither its age nor the warnings of retention", async () => {
+  await call("POST /topics", { name: "jobs", partitions: 1 });
+  const send = (timestamp, count) =>
+    until(async () => {
+      const records = numbers(count).map((n) => ({ value: String(n), timestamp }));
+      return (await call("POST /topics/jobs/records", { records })).status === 200;
+    });
+  const kafka = new Kafka({
+    brokers: [`127.0.0.1:${cluster.nodes[0].listeners.broker[0].port}`],
+    logLevel: logLevel.NOTHING,
+  });
+  await using worker = kafka.shareConsumer({ groupId: "workers" });
+  await worker.subscribe({ topics: ["jobs"] });
+  await worker.run({ eachMessage() {} });
+  const group = async () => (await call("GET /groups/workers")).body;
+  await until(async () => (await group()).offsets?.[0]?.offset === 0);
+  await send(Date.now() - 86_400_000, 50);
+  await until(async () => (await group()).lag === 0);
+  await worker.disconnect();
+  await send(Date.now(), 1);
+
+  const { lag, lagSeconds, offsets } = await group();
+  expect([lag, offsets[0].offset < 50, lagSeconds < 3_600]).toEqual([1, true, true]);
+  const preview = async (query) => (await call(`GET /topics/jobs/retention-preview?${query}`)).body;
+  expect(await preview("retentionMs=3600000")).toMatchObject({ records: 50, groups: [] });
+  expect(await preview("retentionBytes=0")).toMatchObject({ records: 51, groups: [{ id: "workers", records: 1 }] });
 });

@@ -225,6 +225,7 @@ inBrowser("on one node", () => {
       await button(page, "Reset offsets").click();
       await field(page, "Move to").selectOption("earliest");
       await button(page, "Preview").click();
+      await sees(page, "8 records to deliver, also if finished before");
       await submit(page, "Apply reset");
       await stat(page, "Lag in records8");
       await button(page, "Delete").click();

@@ -37,6 +37,15 @@ export function withAllPartitions<Given extends TopicPartition>(
     Partial<Given>)[];
 }
 
+/**
+ * The offset of the group's first unfinished record, or a later one. A share group's start offset stays before records
+ * that it has acknowledged: with a start at 0, the end at 51 and a lag of 1, the unfinished record is at 50 or before.
+ */
+export const latestPosition = (
+  { offset, lag }: { readonly offset: number; readonly lag?: number | null },
+  endOffset: number | null,
+): number => (typeof lag === "number" && endOffset !== null ? Math.max(offset, endOffset - lag) : offset);
+
 /** One list of lags for each list of offsets. Without a cache, the lag in seconds is not measured. */
 export async function measureLag(
   session: Session,
@@ -69,7 +78,8 @@ export async function measureLag(
   let lookups = 0;
   for (const each of byRank.flat()) {
     if (slices.isOver()) await slices.next();
-    const offset = Math.max(each.offset, each.startOffset ?? 0);
+    const position = latestPosition(each, each.endOffset);
+    const offset = Math.max(position, each.startOffset ?? 0);
     const key = `${session.image.topicsByName.get(each.topic)?.id} ${each.partition} ${offset}`;
     let timestamp = cache.get(key) ?? null;
     if (timestamp === null && lookups++ < LOOKUPS_MAX) {
@@ -79,7 +89,7 @@ export async function measureLag(
     }
     if (timestamp === null || timestamp < 0) continue;
     // All that it has not read was deleted, which is no age of 0.
-    if (timestamp === Infinity && offset > each.offset) continue;
+    if (timestamp === Infinity && offset > position) continue;
     const ageMs = timestamp === Infinity ? 0 : session.services.clusterClock.nowMs() - timestamp;
     if (ageMs >= -CLOCK_SKEW_MS) each.lagSeconds = Math.max(0, Math.round(ageMs / 100) / 10);
   }

@@ -12,6 +12,8 @@ import { CONSUMER_OFFSETS } from "../../../broker/metadata/topic-names.ts";
 import { offsetsAtCoordinator } from "../../../client/admin/many-groups.ts";
 import type { TopicReader, TopicReaders } from "../../space/unread.ts";
 import { type ListedGroup, listGroupsAt, membershipOf, type StoredOffset, shareOffsets } from "./groups.ts";
+import { latestPosition } from "./lag.ts";
+import { LATEST, listOffsets } from "./partitions.ts";
 import { Session } from "./session.ts";
 
 const GROUPS_AT_ONCE = 16;
@@ -29,12 +31,20 @@ export async function findReaders(services: Services, peers: Peers): Promise<Top
     await forEachGroupAt(session, nodeId, offsetsPartitions, async (group, byTopic) => {
       for (const [topic, stored] of byTopic) {
         const topicId = topicsByName.get(topic)?.id;
-        if (topicId !== undefined)
-          readers.getOrInsertComputed(topicId, () => []).push({ group: group.id, offsets: new Map(known(stored)) });
+        if (topicId === undefined) continue;
+        const offsets = new Map(known(group.type === "share" ? await afterFinished(session, stored) : stored));
+        readers.getOrInsertComputed(topicId, () => []).push({ group: group.id, offsets });
       }
     });
   }
   return readers;
+}
+
+/** No record that a share group has acknowledged may count as unread. */
+async function afterFinished(session: Session, stored: readonly StoredOffset[]): Promise<StoredOffset[]> {
+  const started = stored.filter(({ offset }) => offset >= 0);
+  const ends = await listOffsets(session, started, LATEST);
+  return started.map((each) => ({ ...each, offset: latestPosition(each, ends.get(each)) }));
 }
 
 /** Also the groups that have committed nothing yet. @throws KafkaError */

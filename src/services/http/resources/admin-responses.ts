@@ -27,6 +27,8 @@ export const topicActivity = {
 
 const knownLag = object({ lag: integer, unknownPartitions: integer });
 
+export const groupType = oneOf("classic", "consumer", "share", "streams");
+
 export const stall = nullable(
   object<Admin.Stall>({ topic: text, partition: integer, offset: integer, sinceMs: integer, count: integer }),
 );
@@ -112,7 +114,9 @@ export const adminResponses: {
   readonly [Key in keyof Admin.AdminRoutes]: SchemaOf<Admin.AdminRoutes[Key]["response"]>;
 } = {
   "GET /api/v1/topics/:topic/groups": page(
-    object<Admin.TopicGroup>({ id: text, lag: nullable(integer), lagSeconds: rate, knownLag, stall }, ["knownLag"]),
+    object<Admin.TopicGroup>({ id: text, type: groupType, lag: nullable(integer), lagSeconds: rate, knownLag, stall }, [
+      "knownLag",
+    ]),
   ),
   "GET /api/v1/brokers/:broker/space": object({
     items: list(

@@ -99,8 +99,8 @@ const topicGroups: FastifyPluginAsync<Pick<Gateway, "monitor" | "history">> = as
     const offsets = await work.slices.map(page.items, (group) => storedOffsets(session, group).catch(orElse([])));
     const inTopic = offsets.map((own) => own.filter(({ topic }) => topic === name));
     const [lags, stallOf] = await Promise.all([measureLag(session, inTopic, monitor.timestamps), stallsOf(session)]);
-    const items = page.items.map(({ id }, index) => {
-      return { id, ...totalLag(lags[index] ?? []), stall: stallOf(id, offsets[index] ?? []) };
+    const items = page.items.map(({ id, type }, index) => {
+      return { id, type, ...totalLag(lags[index] ?? []), stall: stallOf(id, offsets[index] ?? []) };
     });
     return { items, total: page.total, missingBrokers };
   });

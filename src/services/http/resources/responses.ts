@@ -3,7 +3,7 @@
 import type { ErrorBody } from "../../../common/http/error-body.ts";
 import type { Decoded, SearchSummary, Tally, UnreadPartition } from "../../search/types.ts";
 import type * as Api from "../api-types.ts";
-import { acl, adminResponses, setting, stall, topicActivity } from "./admin-responses.ts";
+import { acl, adminResponses, groupType, setting, stall, topicActivity } from "./admin-responses.ts";
 import { balanceResponses } from "./balance-responses.ts";
 import { connectResponses } from "./connect-responses.ts";
 import { mirrorResponses } from "./mirror-responses.ts";
@@ -196,7 +196,7 @@ const searchEvents = [
 
 const group = {
   id: text,
-  type: oneOf("classic", "consumer", "share", "streams"),
+  type: groupType,
   state: text,
   coordinator: integer,
   topics: list(text),
