@@ -114,7 +114,7 @@ function Details({ group }: { group: Group }): JSX.Element {
               columns={rebalanceColumns}
               keyOf={(each) => rebalances.indexOf(each)}
               pageSize={ROWS}
-              empty={<Empty title="No recent rebalances" />}
+              empty={<Empty title="No rebalances on record" />}
             />
           )}
         </Loaded>

@@ -21,7 +21,10 @@ export function StallBadge({ stall }: { stall: Stall | null }): JSX.Element | nu
 export function OffsetNotices({ group }: { group: Group }): JSX.Element {
   const { offsets, stall } = group;
   const beyond = offsets.find(({ offset, endOffset }) => endOffset !== null && (offset ?? 0) > endOffset);
-  const before = offsets.find(({ offset, startOffset }) => offset !== null && offset < (startOffset ?? 0));
+  // By the lag, because a share group's start offset stays before records that it has finished.
+  const before = offsets.find(
+    ({ lag, startOffset, endOffset }) => (lag ?? 0) > (endOffset ?? Infinity) - (startOffset ?? 0),
+  );
   const endless = offsets.find(({ endOffset }) => endOffset === null);
   const unstarted = offsets.filter(({ offset }) => offset === null).length;
   return (

@@ -20,10 +20,11 @@ export function Export({ fields, ...choice }: Choice & { fields: readonly string
       submit={({ count, format }) => download(choice, optionalNumber(count), format === "csv" ? fields : null, work)}
     >
       <p>
-        Saves <strong>{choiceText(choice)}</strong>, the oldest first. A number takes that many from the top of the
-        list. Bytes that are not UTF-8 are base64, and transactional records are marked. JSON Lines have the schemas,
-        and can be imported into any cluster. CSV has the chosen columns, JSON where a schema decodes a record, and an
-        apostrophe before what a spreadsheet would run as a formula, or change as a number.
+        Saves <strong>{choiceText(choice)}</strong>, the oldest first. A number takes that many of the{" "}
+        {choice.query.isNewestFirst ? "newest" : "oldest"}. Bytes that are not UTF-8 are base64, and transactional
+        records are marked. JSON Lines have the schemas, and can be imported into any cluster. CSV has the chosen
+        columns, JSON where a schema decodes a record, and an apostrophe before what a spreadsheet would run as a
+        formula, or change as a number.
       </p>
       <Select
         label="Format"

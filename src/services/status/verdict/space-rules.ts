@@ -113,7 +113,8 @@ function deletedFinding(records: UnreadRecords): Finding {
     return { severity: "note", ...about, effect: "Its offsets have since moved past the gap." };
   return {
     ...about,
-    effect: "A consumer that reaches the gap with auto.offset.reset=latest also skips the records that are left.",
+    effect:
+      "A consumer that reaches the gap with auto.offset.reset=latest also skips the records that are left. A share group does not, and needs no reset.",
     fix: "Reset the group's offsets with --shift-by 0, which moves them to the oldest records left. Or delete the group if it is no longer used.",
   };
 }
