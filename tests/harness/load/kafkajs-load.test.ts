@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { appendFileSync } from "node:fs";
 import { createTopics, withAdmin } from "../admin.ts";
 import { startCluster } from "../cluster.ts";
@@ -22,6 +22,8 @@ test("the consumer goes on after the only broker went away during its search for
     await producer.send({ topic: "orders", messages: [{ value: "one" }] });
     await producer.disconnect();
     const started = consumer.start();
+    const closed = Object.assign(new Error("Closed connection"), { retriable: true });
+    const restart = spyOn(consumer, "start").mockRejectedValueOnce(closed);
     await until(() => node.output.includes("__consumer_offsets"));
     await node.kill();
     await started;
@@ -29,6 +31,7 @@ test("the consumer goes on after the only broker went away during its search for
     await node.start();
     await consumer.hasSeen(["one"]);
     expect([...consumer.values]).toEqual([["one", 1]]);
+    expect(restart.mock.calls.length).toBeGreaterThan(1);
   } finally {
     await consumer.stop();
     await cluster.dispose();

@@ -84,9 +84,14 @@ export class KafkajsConsumer {
       const fail = (cause: Error): void => {
         this.failure = cause;
       };
-      if (foundNoCoordinator(error)) this.restarted = this.start().catch(fail);
+      if (foundNoCoordinator(error)) this.restarted = this.restart().catch(fail);
       else fail(error);
     });
+  }
+
+  /** The only broker may close a connection again meanwhile. kafkajs's own restarts go on after such an error too. */
+  private async restart(): Promise<void> {
+    await this.start().catch((error) => (error.retriable && !this.stopped ? this.restart() : Promise.reject(error)));
   }
 
   async start(): Promise<void> {
