@@ -141,7 +141,7 @@ function lagCharts(history: GroupHistory, current: Group): JSX.Element {
         format={seconds}
         series={[
           {
-            label: `Age of the oldest record${current.type === "share" ? ", at least" : ""}`,
+            label: current.type === "share" ? "Age of an unfinished record" : "Age of the next record",
             values: lag.map((each) => each.lagSeconds),
           },
         ]}

@@ -84,9 +84,11 @@ export function PurgeDialog({
       {result instanceof Error && <Failure error={result} />}
       {isPlanned && (
         <Notice tone="warn" title={`This deletes ${recordsIn(result)} for good.`}>
-          {values.extent === "all" && "Records that arrive before you confirm are deleted too. "}A consumer that has not
-          fetched them continues where its <code>auto.offset.reset</code> says, and a share group at the oldest record
-          that is left.
+          {values.extent === "all" && "Records that arrive before you confirm are deleted too. "}
+          {values.extent === "time" &&
+            "Each partition stops at its first record from that time or later, so older records behind that one stay. "}
+          A consumer that has not fetched them continues where its <code>auto.offset.reset</code> says, and a share
+          group at the oldest record that is left.
         </Notice>
       )}
       <Input label="Type the topic's name to confirm" name="name" placeholder={name} />

@@ -114,8 +114,8 @@ function deletedFinding(records: UnreadRecords): Finding {
   return {
     ...about,
     effect:
-      "A consumer that reaches the gap with auto.offset.reset=latest also skips the records that are left. A share group does not, and needs no reset.",
-    fix: "Reset the group's offsets with --shift-by 0, which moves them to the oldest records left. Or delete the group if it is no longer used.",
+      "A consumer that reaches the gap with auto.offset.reset=latest also skips the records that are left. The offsets are checked once a minute.",
+    fix: "Reset the group's offsets with --shift-by 0, which moves them to the oldest records left; a share group goes there by itself. Or delete the group if it is no longer used.",
   };
 }
 
