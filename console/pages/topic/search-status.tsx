@@ -32,9 +32,10 @@ interface StatusProps {
 export function SearchStatus({ query, found, isLive, isStale }: StatusProps & { isStale?: boolean }): JSX.Element {
   const { records, progress, summary, isRunning, error, timeMs } = found;
   const isStopped = !isRunning && summary === null && error === null;
+  const first = found.isAsReceived ? "last received" : query.isNewestFirst ? "newest" : "oldest";
   const parts = [
     isLive && (isStale ? "Waiting for the node" : found.isTailing ? "Following the topic" : "Not connected"),
-    progress !== null && `${plural(records.length, "record")}, ${query.isNewestFirst ? "newest" : "oldest"} first`,
+    progress !== null && `${plural(records.length, "record")}, ${first} first`,
     progress !== null &&
       (query.isFiltered || isStopped) &&
       `${isStopped ? "stopped after" : "searched"} ${scannedText(progress, Boolean(summary?.unread.length))}`,

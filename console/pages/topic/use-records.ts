@@ -32,10 +32,16 @@ export interface Found {
   readonly isRunning: boolean;
   /** The live tail is connected. */
   readonly isTailing?: boolean;
+  /** The tail has added records. It gets them a partition at a time, so they are not in the order of their times. */
+  readonly isAsReceived?: boolean;
   readonly error: Error | null;
 }
 
 const starting: Found = { records: [], progress: null, summary: null, isRunning: true, error: null };
+
+function received(added: readonly StoredRecord[], { records }: Found, limit: number): Partial<Found> {
+  return { records: [...added.toReversed(), ...records].slice(0, limit), isAsReceived: true, timeMs: Date.now() };
+}
 
 const repeats = new Store(0);
 export const searchAgain = (): void => repeats.set(repeats.value + 1);
@@ -89,8 +95,7 @@ export function useRecords(
     const follow = (origin: string): void => {
       const cursor = origin.length > CURSOR_LENGTH_MAX ? null : origin;
       const path = withQuery(`${topicPath(topic)}/records`, { ...filters, ...preview, cursor, decode: true });
-      const onRecords = (added: StoredRecord[]): void =>
-        change({ records: [...added.reverse(), ...found.records].slice(0, limit), timeMs: Date.now() });
+      const onRecords = (added: StoredRecord[]): void => change(received(added, found, limit));
       tail(path, limit, { onRecords, onChange: change, onRefused: reconnect }, view.signal);
     };
     const onProgress = (progress: Progress): void => {

@@ -17,7 +17,7 @@ const REBALANCES_MAX = 20;
 /** Member ids and reasons come from clients. */
 const TEXT_MAX = 300;
 
-export const metadataChanged: RebalanceCause = { cause: "the subscribed topics changed", memberId: null };
+export const metadataChanged: RebalanceCause = { cause: "the group's or its topics' metadata changed", memberId: null };
 
 export function subscriptionCause(memberId: string, isMember: boolean): RebalanceCause {
   return { cause: `member ${isMember ? "changed its subscription" : "joined the group"}`, memberId };

@@ -104,6 +104,7 @@ export function flows(site: () => Site, nodes: number): void {
       await site().send("browsed", [90, 91, 92].map(message));
       await counts(rows(page, /value-9\d\./), 3);
       await counts(rows(page), 50);
+      await sees(page, "50 records, last received first");
     });
   });
 
