@@ -111,11 +111,13 @@ test("a group is stalled by records, not by markers, and can be silenced", async
   // The gateway describes the groups of other coordinators with its broker's rights.
   await ok("acls --add --allow-principal User:ANONYMOUS --operation Describe --group billing --topic payments");
   await cluster.settled();
-  const stalled = { state: "stalled", stall: { topic: "payments", offset: 0 } };
+  const stalled = { stall: { topic: "payments", offset: 0 } };
   for (const node of [0, 1, 2]) {
     await until(async () => (await get("/cluster/stalled-groups", node)).items.some(({ id }) => id === "billing"));
-    expect((await get("/groups/billing", node)).verdict).toMatchObject(stalled);
-    expect((await get("/groups?search=billing", node)).items).toMatchObject([{ verdict: stalled }]);
+    expect(await get("/groups/billing", node)).toMatchObject(stalled);
+    expect((await get("/groups?search=billing", node)).items).toMatchObject([stalled]);
+    await until(async () => (await get("/topics/payments/groups", node)).items.length > 0, 200);
+    expect((await get("/topics/payments/groups", node)).items).toMatchObject([stalled]);
   }
   expect((await get("/cluster/stalled-groups", 0, "saver")).items).toEqual([]);
   expect(await saver.run("status --silence group-stalled --for 1h")).toMatchObject({ exitCode: 1 });
@@ -156,7 +158,7 @@ test("a record in a retry topic stalls its group only when it is due", async () 
   await untilGone("group-stalled");
 });
 
-test("a queue's job that keeps failing is named by status, lag and the group's verdict", async () => {
+test("a queue's job that keeps failing is named by status, lag and the group's route", async () => {
   await newTopic(client, "uploads", 1, {}, 3);
   await ok("acls --add --allow-principal User:ANONYMOUS --operation Describe --group jobs --topic uploads");
   const brokers = [`127.0.0.1:${cluster.nodes[0].listeners.broker[0].port}`];
@@ -168,10 +170,9 @@ test("a queue's job that keeps failing is named by status, lag and the group's v
   await write(client, "uploads", ["bad"]);
   expect(await admin.untilFinding("queue-held-up")).toMatchObject({ subject: "jobs" });
   expect((await ok("lag jobs")).stderr).toMatch(/"jobs", the job at offset 0 of uploads-0 .*delivery.count.limit=5/);
-  const stalled = { state: "stalled", stall: { topic: "uploads", offset: 0 } };
   // The node keeps its overview for five seconds, so it may still have that of an earlier test.
-  await until(async () => (await get("/groups/jobs")).verdict.state === "stalled", 200);
-  expect(await get("/groups/jobs")).toMatchObject({ type: "share", verdict: stalled });
+  await until(async () => (await get("/groups/jobs")).stall !== null, 200);
+  expect(await get("/groups/jobs")).toMatchObject({ type: "share", stall: { topic: "uploads", offset: 0 } });
   await ok("configs --alter --group jobs --add-config share.delivery.count.limit=5");
   await untilGone("queue-held-up");
 });
