@@ -2,7 +2,7 @@
 
 import { NameMap } from "../../../../base/name-map.ts";
 import { inParallel } from "../../../../base/parallel.ts";
-import { Slices } from "../../../../base/slices.ts";
+import { eachStep, inSlices, Slices } from "../../../../base/slices.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import type { Services } from "../../../broker/apis/handler/services.ts";
 import type { ReadingGroup } from "../../../broker/groups/topic-readers.ts";
@@ -17,12 +17,13 @@ import { LATEST, listOffsets } from "./partitions.ts";
 import { Session } from "./session.ts";
 
 const GROUPS_AT_ONCE = 16;
+const WORK = "finding the readers of topics";
 
 /** For warnings and previews. @throws KafkaError */
 export async function findReaders(services: Services, peers: Peers): Promise<TopicReaders> {
   const session = Session.own(services, peers);
   const { topicsByName } = services.image();
-  const readers = new NameMap<TopicReader[]>();
+  const found: { group: ListedGroup; topicId: string; stored: StoredOffset[] }[] = [];
   const partitions = topicsByName.get(CONSUMER_OFFSETS)?.partitions.entries() ?? [];
   for (const [nodeId, led] of Map.groupBy(partitions, ([, { leader }]) => leader)) {
     const offsetsPartitions = led.map(([partition]) => partition);
@@ -31,20 +32,20 @@ export async function findReaders(services: Services, peers: Peers): Promise<Top
     await forEachGroupAt(session, nodeId, offsetsPartitions, async (group, byTopic) => {
       for (const [topic, stored] of byTopic) {
         const topicId = topicsByName.get(topic)?.id;
-        if (topicId === undefined) continue;
-        const offsets = new Map(known(group.type === "share" ? await afterFinished(session, stored) : stored));
-        readers.getOrInsertComputed(topicId, () => []).push({ group: group.id, offsets });
+        if (topicId !== undefined) found.push({ group, topicId, stored: stored.filter(({ offset }) => offset >= 0) });
       }
     });
   }
+  // No record that a share group has acknowledged may count as unread, and its position follows from the log's end.
+  const shared = found.flatMap(({ group, stored }) => (group.type === "share" ? stored : []));
+  const ends = await listOffsets(session, shared, LATEST);
+  const readers = new NameMap<TopicReader[]>();
+  const steps = eachStep(found, ({ group, topicId, stored }) => {
+    const offsets = new Map(stored.map((each) => [each.partition, latestPosition(each, ends.get(each))]));
+    readers.getOrInsertComputed(topicId, () => []).push({ group: group.id, offsets });
+  });
+  await inSlices(services.clock, WORK, steps);
   return readers;
-}
-
-/** No record that a share group has acknowledged may count as unread. */
-async function afterFinished(session: Session, stored: readonly StoredOffset[]): Promise<StoredOffset[]> {
-  const started = stored.filter(({ offset }) => offset >= 0);
-  const ends = await listOffsets(session, started, LATEST);
-  return started.map((each) => ({ ...each, offset: latestPosition(each, ends.get(each)) }));
 }
 
 /** Also the groups that have committed nothing yet. @throws KafkaError */
@@ -78,7 +79,7 @@ async function forEachGroupAt(
   offsetsPartitions: readonly number[],
   visit: (group: ListedGroup, offsetsByTopic: Map<string, StoredOffset[]>) => Promise<void>,
 ): Promise<void> {
-  const slices = new Slices(session.services.clock, "finding the readers of topics");
+  const slices = new Slices(session.services.clock, WORK);
   // A broker lists no groups of a partition that it does not lead yet, or no longer, and reports no error for that.
   // OffsetFetch does, so one group id of each partition is fetched before the list and after it.
   const probes = groupIdsIn(session.services, offsetsPartitions);
