@@ -4,13 +4,12 @@ import type { JSX } from "preact";
 import type { GroupSummary } from "../../src/services/http/api-types.ts";
 import { API } from "../lib/api.ts";
 import { count, totalAge, totalLag, totalOf } from "../lib/format.ts";
-import { groupUrl } from "../lib/router.ts";
 import { Search } from "../ui/fields.tsx";
 import { StateBadge, TopicLinks } from "../ui/kafka.tsx";
 import { Badge, Card, Empty, PageHeader } from "../ui/layout.tsx";
 import { PagedTable, useSortedPage } from "../ui/paged-table.tsx";
 import type { Column } from "../ui/table.tsx";
-import { StallBadge } from "./group/notices.tsx";
+import { GroupName } from "./group/notices.tsx";
 
 /** A group that keeps up still trails by its commit interval, which is 5 s by default. */
 const BEHIND_SECONDS = 15;
@@ -35,17 +34,7 @@ export function GroupsPage(): JSX.Element {
 }
 
 const columns: Column<GroupSummary>[] = [
-  {
-    title: "Group",
-    class: "wrap",
-    sort: "id",
-    cell: ({ id, stall }) => (
-      <>
-        <a href={groupUrl(id)}>{id || "(empty id)"}</a>
-        <StallBadge stall={stall} />
-      </>
-    ),
-  },
+  { title: "Group", class: "wrap", sort: "id", cell: (group) => <GroupName {...group} /> },
   { title: "Type", class: "optional", cell: ({ type }) => type },
   { title: "State", class: "optional", cell: ({ state }) => <StateBadge state={state} /> },
   { title: "Topics", class: "wrap optional", cell: ({ topics }) => <TopicLinks of={topics} /> },

@@ -14,7 +14,9 @@ const columns: Column<BrokerSpace>[] = [
   {
     title: "Logs",
     cell: ({ logBytes, limitBytes, limitedBy, isWarning }) => (
-      <Badge tone={isWarning ? "warn" : "neutral"}>{`${bytes(logBytes)} of ${bytes(limitBytes)} (${limitedBy})`}</Badge>
+      <Badge
+        tone={isWarning ? "warn" : "neutral"}
+      >{`${bytes(logBytes)} of the ${bytes(limitBytes)} that the ${limitedBy} allows`}</Badge>
     ),
   },
   { title: "Forecast", class: "wrap", cell: ({ summary }) => summary || "Known 15 minutes after startup." },

@@ -3,18 +3,15 @@ import type { JSX } from "preact";
 import type { Stall } from "../../../src/services/http/admin-types.ts";
 import type { Group } from "../../../src/services/http/api-types.ts";
 import { count, dateTime, plural } from "../../lib/format.ts";
-import { topicUrl } from "../../lib/router.ts";
+import { groupUrl, topicUrl } from "../../lib/router.ts";
 import { partitionName } from "../../ui/kafka.tsx";
 import { Badge, Notice } from "../../ui/layout.tsx";
 
-export function StallBadge({ stall }: { stall: Stall | null }): JSX.Element | null {
+export function GroupName({ id, stall }: { id: string; stall: Stall | null }): JSX.Element {
   return (
-    stall && (
-      <>
-        {" "}
-        <Badge tone="bad">stalled</Badge>
-      </>
-    )
+    <>
+      <a href={groupUrl(id)}>{id || "(empty id)"}</a> {stall && <Badge tone="bad">stalled</Badge>}
+    </>
   );
 }
 

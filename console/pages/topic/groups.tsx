@@ -4,24 +4,14 @@ import type { TopicGroup } from "../../../src/services/http/admin-types.ts";
 import type { TopicSummary } from "../../../src/services/http/api-types.ts";
 import { topicPath } from "../../lib/api.ts";
 import { totalAge, totalLag } from "../../lib/format.ts";
-import { groupUrl } from "../../lib/router.ts";
 import { Search } from "../../ui/fields.tsx";
 import { Card, Empty } from "../../ui/layout.tsx";
 import { PagedTable, usePage } from "../../ui/paged-table.tsx";
 import type { Column } from "../../ui/table.tsx";
-import { StallBadge } from "../group/notices.tsx";
+import { GroupName } from "../group/notices.tsx";
 
 const columns: Column<TopicGroup>[] = [
-  {
-    title: "Group",
-    class: "wrap",
-    cell: ({ id, stall }) => (
-      <>
-        <a href={groupUrl(id)}>{id || "(empty id)"}</a>
-        <StallBadge stall={stall} />
-      </>
-    ),
-  },
+  { title: "Group", class: "wrap", cell: (group) => <GroupName {...group} /> },
   { title: "Lag in this topic", class: "number", cell: totalLag },
   { title: "Behind", class: "number optional", cell: totalAge },
 ];

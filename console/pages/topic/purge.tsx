@@ -83,7 +83,8 @@ export function PurgeDialog({
       </div>
       {result instanceof Error && <Failure error={result} />}
       {isPlanned && (
-        <Notice tone="warn" title={`This deletes ${recordsIn(result)} for good.`}>
+        <Notice tone="warn" title={`This deletes ${recordsIn(result)}.`}>
+          A purge cannot be undone.{" "}
           {values.extent === "all" && "Records that arrive before you confirm are deleted too. "}
           {values.extent === "time" &&
             "Each partition stops at its first record from that time or later, so older records behind that one stay. "}

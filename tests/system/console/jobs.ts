@@ -213,7 +213,7 @@ export function jobs(site: () => Site, worker): void {
       await chooseTarget(page, "reborn-copy");
       await isRefused(page, "Send");
       await button(page, "Purge").click();
-      await sees(dialog(page), "for good");
+      await sees(dialog(page), "A purge cannot be undone");
       await field(page, "Type the topic's name to confirm").fill("reborn");
       await isRefused(page, "Purge");
       await button(page, "Delete").click();

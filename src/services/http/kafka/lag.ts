@@ -1,4 +1,4 @@
-/** Measures lag in records, and in seconds as the age of the oldest record that a group has not consumed. */
+/** Measures lag in records, and in seconds as the age of a group's next record. */
 import { Slices } from "../../../../base/slices.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
 import { lagAt, lagSum } from "../../../client/admin/lag-rules.ts";
