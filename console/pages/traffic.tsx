@@ -19,7 +19,12 @@ function charts({ samples, missingBrokers }: Traffic): JSX.Element {
     <>
       <MissingBrokers ids={missingBrokers} />
       <div class="grid">
-        <Chart title="Records per second" timesMs={timesMs} format={compact} series={[series("In", "recordsIn")]} />
+        <Chart
+          title="Records per second"
+          timesMs={timesMs}
+          format={compact}
+          series={[series("In, with internal topics", "recordsIn")]}
+        />
         <Chart
           title="Bytes per second"
           timesMs={timesMs}

@@ -128,9 +128,16 @@ export function FormDialog(props: FormDialogProps): JSX.Element {
     event.preventDefault();
     void run(event.currentTarget as HTMLFormElement);
   };
+  // The browser stops such a submit itself, and the failure of the earlier one would pass for the reason.
+  const onInvalid = (): void => setFailure(null);
   return (
     <Dialog title={title}>
-      <form class="stack" onSubmit={onSubmit} onInput={(event) => onInput?.(valuesOf(event.currentTarget))}>
+      <form
+        class="stack"
+        onSubmit={onSubmit}
+        onInvalidCapture={onInvalid}
+        onInput={(event) => onInput?.(valuesOf(event.currentTarget))}
+      >
         {children}
         {failure !== null && <Failure error={failure} />}
         <div class="row end">

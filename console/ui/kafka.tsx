@@ -119,9 +119,9 @@ export function FirstRecord({ topic, children }: Parent & { topic?: string }): J
   const [onTopics, onCluster] = [useAllows("topics"), useAllows()];
   if (topic === undefined && !onTopics("CREATE") && !onCluster("CREATE"))
     return <Empty title="No topics that you may see" />;
-  if (topic !== undefined && !mayWrite) return <Empty title="No records yet" />;
+  if (topic !== undefined && !mayWrite) return <Empty title="No records" />;
   return (
-    <Empty title={topic === undefined ? "Send your first record" : "No records yet"}>
+    <Empty title={topic === undefined ? "Send your first record" : "No records"}>
       <p>Use any Kafka client, or HTTP:</p>
       <Snippet text={topic === undefined ? `${post("topics", { name: "hello" })}\n${send}` : send} />
       {children}

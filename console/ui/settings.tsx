@@ -255,7 +255,7 @@ function Preview({ setting, text }: { setting: Setting; text: string }): JSX.Ele
   try {
     const plain = plainValue(name, unit, text).trim();
     const meaning = meaningOf(setting, plain);
-    if (plain !== "") stored = `Stored as ${plain}${meaning === null ? "" : ` (${meaning})`}. `;
+    if (plain !== "") stored = `This means ${plain}${meaning === null ? "" : ` (${meaning})`}. `;
   } catch {
     // The text is still being typed. Saving it shows the error.
   }

@@ -96,6 +96,9 @@ function Details({ group }: { group: Group }): JSX.Element {
           pageSize={ROWS}
           empty={<Empty title="No committed offsets" />}
         />
+        {group.type === "share" && (
+          <p class="muted">The lag leaves out the records after the start offset that the group has finished.</p>
+        )}
       </Card>
       <Card title="Members">
         <Table
@@ -133,7 +136,9 @@ function lagCharts(history: GroupHistory, current: Group): JSX.Element {
         title="Lag in records"
         timesMs={timesMs}
         format={compact}
-        series={[{ label: "Not consumed", values: lag.map((each) => each.lag) }]}
+        series={[
+          { label: current.type === "share" ? "Not finished" : "Not committed", values: lag.map((each) => each.lag) },
+        ]}
       />
       <Chart
         title="Lag in time"
@@ -141,7 +146,7 @@ function lagCharts(history: GroupHistory, current: Group): JSX.Element {
         format={seconds}
         series={[
           {
-            label: current.type === "share" ? "Age of an unfinished record" : "Age of the next record",
+            label: current.type === "share" ? "Age of an unfinished record" : "Age of the first one not committed",
             values: lag.map((each) => each.lagSeconds),
           },
         ]}

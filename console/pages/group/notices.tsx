@@ -19,7 +19,7 @@ export function OffsetNotices({ group }: { group: Group }): JSX.Element {
   const { offsets, stall } = group;
   const beyond = offsets.find(({ offset, endOffset }) => endOffset !== null && (offset ?? 0) > endOffset);
   // By the lag, because a share group's start offset stays before records that it has finished.
-  const before = offsets.find(
+  const [before, ...moreBefore] = offsets.filter(
     ({ lag, startOffset, endOffset }) => (lag ?? 0) > (endOffset ?? Infinity) - (startOffset ?? 0),
   );
   const endless = offsets.find(({ endOffset }) => endOffset === null);
@@ -35,6 +35,8 @@ export function OffsetNotices({ group }: { group: Group }): JSX.Element {
       {before && (
         <Notice tone="warn" title={`Its offset in ${partitionName(before)} is before the start of the log.`}>
           The records before offset {count(before.startOffset)} are deleted.
+          {moreBefore.length > 0 &&
+            ` Its offset is also before the start in ${plural(moreBefore.length, "other partition")}.`}
         </Notice>
       )}
       {endless && (

@@ -23,7 +23,7 @@ export function dailyFlows(siteOf, options) {
       await field(page, "Value").fill("");
       await sees(dialog(page), "Enter a value.");
       await field(page, "Value").fill("10 GB");
-      await sees(dialog(page), "Stored as 10000000000 (9.31 GiB)");
+      await sees(dialog(page), "This means 10000000000 (9.31 GiB)");
       await submit(page, "Save");
       await rows(page, /^retention\.bytes10000000000/).waitFor();
       await button(page, "Edit compression.type").click();

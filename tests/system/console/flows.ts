@@ -21,11 +21,14 @@ export function flows(site: () => Site, nodes: number): void {
       await button(page, "Create").click();
       await sees(dialog(page), "INVALID_TOPIC_EXCEPTION");
       await field(page, "Name").fill("managed");
+      await field(page, "Partitions").fill("0");
+      await button(page, "Create").click();
+      await dialog(page).getByText("INVALID_TOPIC_EXCEPTION").waitFor({ state: "detached" });
       await field(page, "Partitions").fill("2");
       await field(page, "Replication factor").fill(String(nodes));
       await page.getByLabel("Settings").fill("retention.ms=7200000");
       await submit(page, "Create");
-      await sees(page, "No records yet");
+      await sees(page, "No records");
 
       await link(page, "Partitions").click();
       await button(page, "Add partitions").click();
@@ -148,6 +151,7 @@ export function flows(site: () => Site, nodes: number): void {
     await withPage(`${site().url}/groups?q=read`, async (page) => {
       await link(page, "readers").click();
       await sees(page.locator(".stats"), /^Lag in records7$/);
+      await sees(page, "Not committed");
       await rows(region(page, "Members"), "lagging (0)").waitFor();
       await rows(region(page, "Rebalances")).first().waitFor();
       await counts(page.locator("canvas"), 2);
