@@ -15,6 +15,10 @@ export class NodeSpace {
     return this.#keeper?.report;
   }
 
+  recent(): Promise<SpaceReport> | undefined {
+    return this.#keeper?.recent();
+  }
+
   describe(): Promise<SpaceReport> | undefined {
     return this.#keeper?.describe();
   }

@@ -60,7 +60,8 @@ export class SpaceKeeper {
   readonly #warned = new Map<string, number>();
   #pools: readonly SpacePool[] = [];
   #outlooks: readonly SpaceOutlook[] = [];
-  #unreadFailure: string | null = null;
+  #unreadFailure: string | null = "the first check since startup has not finished";
+  #hasPeriodicReport = false;
   #checkedMoves = 0;
   #isStopped = false;
   readonly #measurements = { begun: 0, applied: 0 };
@@ -92,6 +93,11 @@ export class SpaceKeeper {
   /** As of the last minute. */
   get report(): SpaceReport {
     return { outlooks: this.#outlooks, unread: this.#unread.records, failure: this.#unreadFailure };
+  }
+
+  /** As of the last minute, or as of now until the first periodic check since startup has ended. */
+  async recent(): Promise<SpaceReport> {
+    return this.#hasPeriodicReport ? this.report : this.describe();
   }
 
   /** As of now, unless a check takes long. */
@@ -131,7 +137,10 @@ export class SpaceKeeper {
     void outlooks.runIfDue(tight || this.#outlooks.some(needsWarning) ? TICK_MS / 2 : REPORT_INTERVAL_MS);
     // At once after a deletion, because a running consumer soon commits an offset beyond the gap.
     const isCurrent = this.#logStartMoves === this.#checkedMoves && this.#unreadFailure === null;
-    void unread.runIfDue(isCurrent ? REPORT_INTERVAL_MS : TICK_MS / 2);
+    const intervalMs = isCurrent ? REPORT_INTERVAL_MS : TICK_MS / 2;
+    void unread.runIfDue(this.#hasPeriodicReport ? intervalMs : 0)?.then(() => {
+      this.#hasPeriodicReport = true;
+    });
     for (const pool of this.#pools.filter(({ logBytes, budgetBytes }) => logBytes >= (budgetBytes ?? Infinity))) {
       const limit = this.#budgets.get(pool.paths.join()) as DiskBudget;
       const full = (await this.#replicasIn(pool)).filter(({ topic }) => limit.rejectsProducers(topic));
@@ -287,7 +296,7 @@ export class SpaceKeeper {
 
   async #checkUnread(): Promise<void> {
     this.#checkedMoves = this.#logStartMoves;
-    if (!this.#services.image().topicsByName.has(CONSUMER_OFFSETS)) return;
-    this.#unreadFailure = await this.#unread.check(this.#readers.all).then(() => null, messageOf);
+    const hasGroups = this.#services.image().topicsByName.has(CONSUMER_OFFSETS);
+    this.#unreadFailure = hasGroups ? await this.#unread.check(this.#readers.all).then(() => null, messageOf) : null;
   }
 }

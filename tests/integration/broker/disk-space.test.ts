@@ -426,6 +426,24 @@ test.each(["billing", "queue"])(
   },
 );
 
+test("no report after a restart leaves out a group's deleted records without saying so", async () => {
+  node = await MemoryNode.start(SMALL);
+  await createTopic(node, "t");
+  for (let n = 0; n < 10; n++) await send("t");
+  await commit("billing", "t", 3);
+  await deleteRecords(node, "t", 8);
+  await node.stop();
+  node = await MemoryNode.start(SMALL, node.disk);
+  const { services } = node.broker;
+  expect(services.space.report.failure).toContain("first check");
+  for (let n = 0; n < 20; n++) {
+    const { unread, failure } = await node.until(services.space.recent());
+    expect(failure ?? unread[0]?.deleted).toBeOneOf([5, expect.any(String)]);
+    await wait(250);
+  }
+  expect(services.space.report).toMatchObject({ unread: [{ deleted: 5 }], failure: null });
+});
+
 test("offsets that compaction has removed do not count as expiring", async () => {
   node = await MemoryNode.start({ ...SMALL, "log.cleaner.backoff.ms": "1000" });
   await createTopic(node, "t", { "cleanup.policy": "compact,delete", "segment.ms": "1000" });

@@ -195,7 +195,11 @@ export interface Services {
   /** On a broker that routes connections by TLS server name. */
   readonly routing?: Routing | undefined;
   /** Both are undefined until a broker serves. `report` is up to a minute old, and `describe` checks again. */
-  readonly space?: { readonly report: SpaceReport | undefined; describe(): Promise<SpaceReport> | undefined };
+  readonly space?: {
+    readonly report: SpaceReport | undefined;
+    recent(): Promise<SpaceReport> | undefined;
+    describe(): Promise<SpaceReport> | undefined;
+  };
   readonly fetchSessions: FetchSessions;
   /** The share partitions that this node leads. */
   readonly sharePartitions: LedPartitions;

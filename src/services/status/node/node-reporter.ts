@@ -99,7 +99,7 @@ export class NodeReporter {
       this.#listing.result(freshness),
       this.#groups.result(freshness),
       inSlices(clock, WORK, this.#digests.of(services.image(), history)),
-      freshness.isFresh ? services.space?.describe() : services.space?.report,
+      freshness.isFresh ? services.space?.describe() : services.space?.recent(),
       freshness.isFresh ? services.routing?.check() : null,
     ]);
     const quorum = services.quorum();
