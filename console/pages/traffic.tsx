@@ -32,7 +32,7 @@ function charts({ samples, missingBrokers }: Traffic): JSX.Element {
           series={[series("In", "bytesIn"), series("Out", "bytesOut")]}
         />
         <Chart
-          title="Produce latency"
+          title="Produce latency, rolling percentiles"
           timesMs={timesMs}
           format={duration}
           series={[series("p99", "produceP99Ms"), series("p50", "produceP50Ms")]}

@@ -48,7 +48,8 @@ export function Stalls({ brokers }: { readonly brokers: readonly BrokerInfo[] })
     return (
       works.length > 0 && (
         <Notice key={id} tone="warn" title={`The event loop of node ${id} was blocked.`}>
-          In the last 5 minutes, all of its requests waited for: {works.join(", ")}.
+          The longest stalls of the last 5 minutes: {works.join("; ")}. If the process was suspended, that counts too,
+          under the work that it interrupted.
         </Notice>
       )
     );

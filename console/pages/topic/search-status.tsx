@@ -20,6 +20,7 @@ export function scannedText(progress: Progress, hasUnread = false): string {
   const records = plural(progress.scannedRecords, "record");
   if (hasUnread) return records;
   const share = shareOf(progress);
+  if (share > 0 && share < 0.01) return "under 1%";
   return share < 1 ? `${Math.floor(100 * share)}%` : `${records} (100%)`;
 }
 
