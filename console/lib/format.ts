@@ -25,11 +25,9 @@ export const recordsAtMost = (offsets: Maybe): string =>
 export const totalLag = ({ lag, knownLag }: TotalLag): string =>
   knownLag === undefined ? count(lag) : `≥ ${count(knownLag.lag)}`;
 
-/** A partition whose lag is unknown may have an older record. So may a share group, which finishes in any order. */
-export const totalAge = ({ type, lagSeconds, knownLag }: TotalLag & { readonly type: string }): string =>
-  lagSeconds !== null && (knownLag !== undefined || (type === "share" && lagSeconds > 0))
-    ? `≥ ${seconds(lagSeconds)}`
-    : seconds(lagSeconds);
+/** A share group finishes records in any order, so its age is always a minimum. */
+export const totalAge = ({ type, lagSeconds, isMinimumAge }: TotalLag & { readonly type: string }): string =>
+  lagSeconds && (isMinimumAge || type === "share") ? `≥ ${seconds(lagSeconds)}` : seconds(lagSeconds);
 
 /** Of a list that may lack the items of some brokers. */
 export function totalOf({ total, missingBrokers = [] }: Page<unknown>): string {

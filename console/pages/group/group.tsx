@@ -1,6 +1,7 @@
 /** One group: its lag over time, offsets, members and rebalances. */
 
 import type { JSX } from "preact";
+import { countsDeletedRecords } from "../../../src/client/admin/lag-rules.ts";
 import type { Group, GroupHistory, GroupMember, GroupOffset, Rebalance } from "../../../src/services/http/api-types.ts";
 import { groupPath, request } from "../../lib/api.ts";
 import { compact, count, dateTime, duration, seconds, totalAge, totalLag, UNKNOWN } from "../../lib/format.ts";
@@ -146,7 +147,7 @@ function lagCharts(history: GroupHistory, current: Group): JSX.Element {
         format={seconds}
         series={[
           {
-            label: current.type === "share" ? "Age of an unfinished record" : "Age of the first one not committed",
+            label: current.type === "share" ? "Age of an unfinished record" : "Age of the first such record in the log",
             values: lag.map((each) => each.lagSeconds),
           },
         ]}
@@ -203,7 +204,11 @@ function offsetColumns({ type, offsets, members }: Group): Column<GroupOffset>[]
         </div>
       ),
     },
-    { title: "Behind", class: "number", cell: (each) => totalAge({ ...each, type }) },
+    {
+      title: "Behind",
+      class: "number",
+      cell: (each) => totalAge({ ...each, type, isMinimumAge: countsDeletedRecords(each) }),
+    },
   ];
 }
 

@@ -1,5 +1,6 @@
 /** What a group's offsets show beyond their lag. Each notice states a fact, and none predicts. */
 import type { JSX } from "preact";
+import { countsDeletedRecords } from "../../../src/client/admin/lag-rules.ts";
 import type { Stall } from "../../../src/services/http/admin-types.ts";
 import type { Group } from "../../../src/services/http/api-types.ts";
 import { count, dateTime, plural } from "../../lib/format.ts";
@@ -18,10 +19,7 @@ export function GroupName({ id, stall }: { id: string; stall: Stall | null }): J
 export function OffsetNotices({ group }: { group: Group }): JSX.Element {
   const { offsets, stall } = group;
   const beyond = offsets.find(({ offset, endOffset }) => endOffset !== null && (offset ?? 0) > endOffset);
-  // By the lag, because a share group's start offset stays before records that it has finished.
-  const [before, ...moreBefore] = offsets.filter(
-    ({ lag, startOffset, endOffset }) => (lag ?? 0) > (endOffset ?? Infinity) - (startOffset ?? 0),
-  );
+  const [before, ...moreBefore] = offsets.filter(countsDeletedRecords);
   const endless = offsets.find(({ endOffset }) => endOffset === null);
   const unstarted = offsets.filter(({ offset }) => offset === null).length;
   return (

@@ -20,3 +20,13 @@ export function lagSum(partitions: readonly { readonly lag: number | null }[]): 
   if (partitions.length === 0) return null;
   return partitions.reduce<number | null>((sum, { lag }) => (sum === null || lag === null ? null : sum + lag), 0);
 }
+
+export interface LagInLog {
+  readonly lag: number | null;
+  readonly startOffset?: number | null;
+  readonly endOffset?: number | null;
+}
+
+/** By the lag, because a share group's start offset stays before records that it has finished. */
+export const countsDeletedRecords = ({ lag, startOffset, endOffset }: LagInLog): boolean =>
+  (lag ?? 0) > (endOffset ?? Infinity) - (startOffset ?? 0);

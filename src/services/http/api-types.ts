@@ -338,13 +338,15 @@ export type GroupType = "classic" | "consumer" | "share" | "streams";
 
 export interface Lag {
   readonly lag: number | null;
-  /** The age of the oldest record that the group has not consumed; 0 without lag. */
+  /** The age of the first record in the log that the group has not committed; 0 without lag. */
   readonly lagSeconds: number | null;
 }
 
 export interface TotalLag extends Lag {
   /** Where `lag` is null because some partitions are offline: the lag of the others. */
   readonly knownLag?: { readonly lag: number; readonly unknownPartitions: number };
+  /** Present if a record that `lagSeconds` leaves out may be older, because it is deleted or its age is unknown. */
+  readonly isMinimumAge?: boolean;
 }
 
 export interface GroupSummary extends TotalLag {

@@ -48,6 +48,9 @@ test("a page, a tail and a search say how many records were deleted after their 
 test("a group whose offset is outside the log is behind by an unknown time", async () => {
   const own = await topicWith("emptied", 10);
   await own("POST /offsets", { offsets: [{ topic: "emptied", partition: 0, offset: 7 }] });
+  expect((await call("GET /groups/emptied")).body.isMinimumAge).toBeUndefined();
+  await call("POST /topics/emptied/purge", { partition: 0, beforeOffset: 9 });
+  await until(async () => (await call("GET /groups/emptied")).body.isMinimumAge);
   await call("POST /topics/emptied/purge", { partition: 0, beforeOffset: 10 });
   expect((await call("GET /groups/emptied")).body).toMatchObject({
     lag: 2,

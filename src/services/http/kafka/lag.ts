@@ -1,7 +1,7 @@
 /** Measures lag in records, and in seconds as the age of a group's next record. */
 import { Slices } from "../../../../base/slices.ts";
 import { KafkaError } from "../../../../protocol/errors.ts";
-import { lagAt, lagSum } from "../../../client/admin/lag-rules.ts";
+import { countsDeletedRecords, type LagInLog, lagAt, lagSum } from "../../../client/admin/lag-rules.ts";
 import { partitionName } from "../../../client/topic-partitions.ts";
 import { orElse } from "../../../common/http/errors.ts";
 import type { Lag, TopicPartition, TotalLag } from "../api-types.ts";
@@ -109,12 +109,14 @@ async function timestampAt(session: Session, position: Position, endOffset: numb
 }
 
 /** The sum of the records and the largest known age. An unknown part never makes a group look caught up. */
-export function totalLag(lags: readonly Lag[]): TotalLag {
+export function totalLag(lags: readonly (Lag & LagInLog)[]): TotalLag {
   const hasAllAges = lags.length > 0 && lags.every(({ lagSeconds }) => lagSeconds !== null);
   const seconds = lags.reduce((max, { lagSeconds }) => Math.max(max, lagSeconds ?? 0), 0);
   const lag = lags.reduce((sum, each) => sum + (each.lag ?? 0), 0);
   const unknownPartitions = lags.filter((each) => each.lag === null).length;
+  const isMinimumAge = seconds > 0 && (!hasAllAges || lags.some(countsDeletedRecords));
   return {
+    ...(isMinimumAge && { isMinimumAge }),
     lag: lagSum(lags),
     ...(unknownPartitions > 0 && unknownPartitions < lags.length && { knownLag: { lag, unknownPartitions } }),
     lagSeconds: hasAllAges || seconds > 0 ? seconds : null,

@@ -114,9 +114,10 @@ export const adminResponses: {
   readonly [Key in keyof Admin.AdminRoutes]: SchemaOf<Admin.AdminRoutes[Key]["response"]>;
 } = {
   "GET /api/v1/topics/:topic/groups": page(
-    object<Admin.TopicGroup>({ id: text, type: groupType, lag: nullable(integer), lagSeconds: rate, knownLag, stall }, [
-      "knownLag",
-    ]),
+    object<Admin.TopicGroup>(
+      { id: text, type: groupType, lag: nullable(integer), lagSeconds: rate, knownLag, isMinimumAge: flag, stall },
+      ["knownLag", "isMinimumAge"],
+    ),
   ),
   "GET /api/v1/brokers/:broker/space": object({
     items: list(

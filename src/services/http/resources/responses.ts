@@ -203,6 +203,7 @@ const group = {
   stall,
   ...lag,
   knownLag: object({ lag: integer, unknownPartitions: integer }),
+  isMinimumAge: flag,
 };
 
 const member = object<Api.GroupMember>({
@@ -311,7 +312,9 @@ export const responses: { readonly [Key in keyof Api.Routes]: SchemaOf<Api.Route
     ["unread", "deleted"],
   ),
   "GET /api/v1/topics/:topic/search": { json: { anyOf: searchEvents.map(({ json }) => json) } },
-  "GET /api/v1/groups": page(object<Api.GroupSummary>({ ...group, members: knownInteger }, ["knownLag"])),
+  "GET /api/v1/groups": page(
+    object<Api.GroupSummary>({ ...group, members: knownInteger }, ["knownLag", "isMinimumAge"]),
+  ),
   "GET /api/v1/groups/:group": object<Api.Group>(
     {
       ...group,
@@ -319,7 +322,7 @@ export const responses: { readonly [Key in keyof Api.Routes]: SchemaOf<Api.Route
       members: list(member),
       offsets: list(groupOffset),
     },
-    ["knownLag"],
+    ["knownLag", "isMinimumAge"],
   ),
   "DELETE /api/v1/groups/:group": nothing,
   "GET /api/v1/groups/:group/history": object({

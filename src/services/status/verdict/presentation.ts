@@ -19,7 +19,7 @@ export function datedMessage(
     return `${subject} ${verb === "is" ? "has" : "have"} been down ${since}`;
   }
   const isOld = firstSeenMs !== undefined && nowMs - firstSeenMs >= FIRST_SEEN_AGE_MS;
-  return isOld ? `${message} This was already found at ${timeText(firstSeenMs)}.` : message;
+  return isOld ? `${message} The finding dates from ${timeText(firstSeenMs)} or earlier.` : message;
 }
 
 /** Completes "Its loss would". */

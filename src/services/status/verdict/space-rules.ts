@@ -124,6 +124,7 @@ function expiringFinding(records: UnreadRecords): Finding {
     code: "unread-expiring",
     subject: records.group,
     message: expiringText(records),
+    effect: "This is as of the last check. The offsets are checked once a minute.",
     fix: "Start or speed up its consumers, or raise the topic's retention. Or delete the group if it is no longer used.",
   };
 }
