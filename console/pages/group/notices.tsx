@@ -11,7 +11,9 @@ import { Badge, Notice } from "../../ui/layout.tsx";
 export function GroupName({ id, stall }: { id: string; stall: Stall | null }): JSX.Element {
   return (
     <>
-      <a href={groupUrl(id)}>{id || "(empty id)"}</a> {stall && <Badge tone="bad">stalled</Badge>}
+      <a href={groupUrl(id)}>{id || "(empty id)"}</a>
+      {stall && " "}
+      {stall && <Badge tone="bad">stalled</Badge>}
     </>
   );
 }
