@@ -82,8 +82,9 @@ const long = [
   ...filesIn("tests/docs/", "iceberg-tutorial", "other-languages", "procedures", "site/site"),
   ...filesIn("tests/system/", "mirror/exactly-once", "test-kit/options", "transactions/kills"),
   // Real processes under faults that CI has in the simulator, or in a model of the same part.
-  ...filesIn("tests/system/cluster/", "blackouts", "machines", "ranges"),
+  ...filesIn("tests/system/cluster/", "blackouts", "machines", "ranges", "repairs"),
   ...filesIn("tests/system/", "backup/librdkafka", "iceberg/kills", "share/jobs", "streams/kills"),
+  ...filesIn("tests/system/", "backup/kills", "connect/postgres/kills", "mirror/drill"),
 ];
 
 export const PATHS_BY_TIER: Readonly<Record<Tier, readonly string[]>> = { quick, ci, long };
