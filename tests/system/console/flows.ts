@@ -28,7 +28,7 @@ export function flows(site: () => Site, nodes: number): void {
       await field(page, "Replication factor").fill(String(nodes));
       await page.getByLabel("Settings").fill("retention.ms=7200000");
       await submit(page, "Create");
-      await sees(page, "No records");
+      await sees(page, /^No records$/);
 
       await link(page, "Partitions").click();
       await button(page, "Add partitions").click();

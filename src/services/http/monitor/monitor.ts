@@ -139,7 +139,7 @@ export function lagFamilies(byGroup: ReadonlyMap<string, readonly PartitionLag[]
     }),
   });
   return [
-    family("records", "Records that a group coordinated by this broker has not consumed.", "lag"),
+    family("records", "Records that a group coordinated by this broker has not committed.", "lag"),
     family("seconds", "Age of the record at the group's offset; a minimum for a share group.", "lagSeconds"),
   ];
 }
