@@ -26,7 +26,7 @@ export const totalLag = ({ lag, knownLag }: TotalLag): string =>
   knownLag === undefined ? count(lag) : `≥ ${count(knownLag.lag)}`;
 
 /** A share group finishes records in any order, so its age is always a minimum. */
-export const totalAge = ({ type, lagSeconds, isMinimumAge }: TotalLag & { readonly type: string }): string =>
+export const totalAge = ({ type, lagSeconds, isMinimumAge }: TotalLag & { readonly type?: string }): string =>
   lagSeconds && (isMinimumAge || type === "share") ? `≥ ${seconds(lagSeconds)}` : seconds(lagSeconds);
 
 /** Of a list that may lack the items of some brokers. */

@@ -8,7 +8,7 @@ import type {
   ConnectorTask,
   TaskTable,
 } from "../../../src/services/http/connect-types.ts";
-import { count, seconds, words } from "../../lib/format.ts";
+import { count, totalAge, words } from "../../lib/format.ts";
 import { May } from "../../lib/permissions.tsx";
 import { useResource } from "../../lib/resource.ts";
 import { groupUrl } from "../../lib/router.ts";
@@ -93,7 +93,7 @@ const connectorColumns: Column<ConnectorSummary>[] = [
   { title: "Type", class: "optional", cell: ({ type }) => type },
   { title: "Running tasks", class: "number optional", cell: runningTasks },
   { title: "Lag", class: "number", cell: ({ lag }) => count(lag) },
-  { title: "Behind by", class: "number optional", cell: ({ lagSeconds }) => seconds(lagSeconds) },
+  { title: "Behind by", class: "number optional", cell: totalAge },
   {
     title: "Last error",
     class: "clip fill optional",
@@ -223,7 +223,7 @@ function Config({ name }: { name: string }): JSX.Element {
 }
 
 function Details({ connector }: { connector: ConnectorSummary }): JSX.Element {
-  const { className, group, lag, lagSeconds, tasks, error } = connector;
+  const { className, group, lag, tasks, error } = connector;
   // The tasks of a sink report the same tables.
   const keyOf = ({ table, state }: TaskTable): string => `${state} ${table}`;
   const tables = [...new Map(tasks.flatMap((task) => task.tables).map((each) => [keyOf(each), each])).values()];
@@ -234,7 +234,7 @@ function Details({ connector }: { connector: ConnectorSummary }): JSX.Element {
           {warning}
         </Notice>
       ))}
-      <Stats items={{ "Running tasks": runningTasks(connector), Lag: count(lag), "Behind by": seconds(lagSeconds) }} />
+      <Stats items={{ "Running tasks": runningTasks(connector), Lag: count(lag), "Behind by": totalAge(connector) }} />
       <p class="muted">
         <code title={className}>{simpleName(className)}</code>
         {group !== null && (

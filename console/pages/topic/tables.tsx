@@ -1,7 +1,7 @@
 /** The Iceberg tables that connectors keep of a topic. It shows nothing if there is none. */
 import type { JSX } from "preact";
 import type { ConnectorList, ConnectorSummary, ConnectorTable } from "../../../src/services/http/connect-types.ts";
-import { count, dateTime, seconds } from "../../lib/format.ts";
+import { count, dateTime, totalAge } from "../../lib/format.ts";
 import { useAllows } from "../../lib/permissions.tsx";
 import { useResource } from "../../lib/resource.ts";
 import { Badge, Card } from "../../ui/layout.tsx";
@@ -25,7 +25,7 @@ const columns: Column<Row>[] = [
     ),
   },
   { title: "Lag", class: "number", cell: ({ lag }) => count(lag) },
-  { title: "Behind by", class: "number optional", cell: ({ lagSeconds }) => seconds(lagSeconds) },
+  { title: "Behind by", class: "number optional", cell: totalAge },
   { title: "Last commit", class: "number", cell: ({ lastCommitMs }) => dateTime(lastCommitMs) },
 ];
 

@@ -42,6 +42,8 @@ export interface ConnectorTable {
   readonly lastCommitMs: number | null;
   readonly lag: number | null;
   readonly lagSeconds: number | null;
+  /** As for a group. */
+  readonly isMinimumAge?: boolean;
 }
 
 export interface ConnectorSummary {
@@ -61,6 +63,8 @@ export interface ConnectorSummary {
   readonly lag: number | null;
   /** The age of the oldest of those, or what a source reports as MilliSecondsBehindSource. */
   readonly lagSeconds: number | null;
+  /** As for a group. */
+  readonly isMinimumAge?: boolean;
   readonly tables: readonly ConnectorTable[];
 }
 

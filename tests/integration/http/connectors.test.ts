@@ -93,6 +93,23 @@ test("the list has state, lag and last error, and no config", async () => {
   });
 });
 
+test("a sink whose first uncommitted records are deleted is behind by at least the age of the next", async () => {
+  await call("POST /topics", { name: "purged" });
+  await until(async () => (await call("GET /topics/purged")).status === 200);
+  const record = { value: "1", timestamp: Date.now() - 60_000 };
+  await call("POST /topics/purged/records", { records: [record, record, record] });
+  await alterOffsets(await cluster.client("admin"), "connect-late", [{ topic: "purged", partition: 0, offset: 1 }]);
+  worker.add("late", { "connector.class": "FileSink" });
+  worker.setTask("late", { state: "RUNNING", metrics: { "iceberg-commit-ms purged db.purged": 1000 } });
+  const flags = async () => {
+    const [sink] = (await call("GET /connectors")).body.connectors;
+    return [sink.isMinimumAge, sink.tables[0].isMinimumAge];
+  };
+  expect(await flags()).toEqual([undefined, undefined]);
+  await call("POST /topics/purged/purge", { partition: 0, beforeOffset: 2 });
+  expect(await flags()).toEqual([true, true]);
+});
+
 test("the passwords that a Java worker shows stay out of its traces", async () => {
   const url = "jdbc:postgresql://db/shop?password=hunter4";
   worker.add("java", { "connection.password": "hunter3", url, unset: null }, "source");

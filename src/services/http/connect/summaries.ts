@@ -66,14 +66,14 @@ export async function summariesOf(
   const lags = await measureLag(session, offsets, cache);
   return summaries.map((summary, at) => {
     if (summary.group === null) return summary;
-    const { lag, lagSeconds } = totalLag(lags[at] ?? []);
+    const { lag, lagSeconds, isMinimumAge } = totalLag(lags[at] ?? []);
     const tables = summary.tables
       .filter(({ topic }) => session.may("DESCRIBE", "TOPIC", topic))
       .map((table) => {
         const own = totalLag((lags[at] ?? []).filter(({ topic }) => topic === table.topic));
-        return { ...table, lag: own.lag, lagSeconds: own.lagSeconds };
+        return { ...table, lag: own.lag, lagSeconds: own.lagSeconds, isMinimumAge: own.isMinimumAge };
       });
-    return { ...summary, lag, lagSeconds, tables };
+    return { ...summary, lag, lagSeconds, isMinimumAge, tables };
   });
 }
 

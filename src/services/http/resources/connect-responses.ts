@@ -23,27 +23,27 @@ const task = object<Connect.ConnectorTask>({
   ),
 });
 
-const table = object<Connect.ConnectorTable>({
-  topic: text,
-  table: text,
-  lastCommitMs: nullable(number),
-  lag: nullable(integer),
-  lagSeconds: nullable(number),
-});
+const lag = { lag: nullable(integer), lagSeconds: nullable(number), isMinimumAge: flag };
 
-const connector = object<Connect.ConnectorSummary>({
-  name: text,
-  className: text,
-  type: text,
-  state: text,
-  ownState: text,
-  error: nullable(text),
-  tasks: list(task),
-  group: nullable(text),
-  lag: nullable(integer),
-  lagSeconds: nullable(number),
-  tables: list(table),
-});
+const table = object<Connect.ConnectorTable>({ topic: text, table: text, lastCommitMs: nullable(number), ...lag }, [
+  "isMinimumAge",
+]);
+
+const connector = object<Connect.ConnectorSummary>(
+  {
+    name: text,
+    className: text,
+    type: text,
+    state: text,
+    ownState: text,
+    error: nullable(text),
+    tasks: list(task),
+    group: nullable(text),
+    ...lag,
+    tables: list(table),
+  },
+  ["isMinimumAge"],
+);
 
 export const connectResponses: {
   readonly [Key in keyof Connect.ConnectRoutes]: SchemaOf<Connect.ConnectRoutes[Key]["response"]>;
