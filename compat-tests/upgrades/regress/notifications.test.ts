@@ -6,7 +6,7 @@ import { runInOwnNetwork } from "../../../tests/harness/own-network.ts";
 import { folder, temporary } from "../../../tests/harness/place.ts";
 import { planOf } from "./plan.ts";
 import { buildWorkingTree } from "./programs.ts";
-import { canRunSeeds } from "./run-seed.ts";
+import { canRunSeeds, SIDE_TIMEOUT_MS } from "./run-seed.ts";
 
 longOnly(test.skipIf(isLong && !canRunSeeds()))(
   "traffic, a purge, short cuts and a rolling restart send nothing",
@@ -18,12 +18,13 @@ longOnly(test.skipIf(isLong && !canRunSeeds()))(
     // A full budget is worth a message.
     const plan = { ...planOf(4), hasBudget: false };
     const job = { plan, baseline: tested, tested, home: folder(data.path, "cluster"), logs: data.path };
-    const side = (more) => runInOwnNetwork(join(import.meta.dir, "side.ts"), [JSON.stringify({ ...job, ...more })]);
+    const side = (more) =>
+      runInOwnNetwork(join(import.meta.dir, "side.ts"), [JSON.stringify({ ...job, ...more })], SIDE_TIMEOUT_MS);
     await side({ task: "build" });
     // A tenth of the default, because the day lasts only minutes.
     const { failure, messages, pings } = await side({ task: "day", notificationDelay: "30s" });
     expect({ failure, messages }).toEqual({ failure: null, messages: [] });
     expect(pings).toBeGreaterThan(2);
   },
-  900_000,
+  SIDE_TIMEOUT_MS,
 );

@@ -21,6 +21,9 @@ export interface SeedOptions {
   readonly logs: string;
 }
 
+/** It only ends a side that hangs. On two slow cores, the day of seed 4 takes more than 14 minutes. */
+export const SIDE_TIMEOUT_MS = 30 * 60_000;
+
 export const canRunSeeds = (): boolean =>
   hasBtrfs &&
   mayHaveOwnNetwork() &&
@@ -38,7 +41,7 @@ export async function runSeed(plan: RegressionPlan, options: SeedOptions): Promi
   process.once("exit", remove); // after an interrupt, the disk images would stay in memory
   const side = (task: SideJob["task"], tested: string, name: string): Promise<unknown> => {
     const job: SideJob = { task, plan, baseline, tested, home: folder(path, "cluster"), logs: join(logs, name) };
-    return runInOwnNetwork(join(import.meta.dir, "side.ts"), [JSON.stringify(job)]);
+    return runInOwnNetwork(join(import.meta.dir, "side.ts"), [JSON.stringify(job)], SIDE_TIMEOUT_MS);
   };
   await side("build", baseline, "build");
   const rounds: PairedDays[] = [];
