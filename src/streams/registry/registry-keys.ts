@@ -32,10 +32,28 @@ export class RegistryKeys {
     const origin = output.isInternal ? undefined : originOf(key);
     if (origin?.version.schema.schemaType === "PROTOBUF") {
       const usual = output.versions[0] as SchemaVersion;
-      if (origin.version.name !== usual.name) return this.#values.write(output, key, "key");
+      if (origin.version.name !== usual.name) return this.#serializeOtherMessage(key, origin.version, topic, output);
       if (origin.isStoredKey) this.#checkKeyMessage(usual);
     }
-    return this.#encoders.get(topic, () => this.#keyEncoder(output))(key) ?? this.#values.write(output, key, "key");
+    return this.#encode(key, topic, output) ?? this.#values.write(output, key, "key");
+  }
+
+  #encode(key: JsonValue, topic: string, output: Output): Uint8Array | null {
+    return this.#encoders.get(topic, () => this.#keyEncoder(output))(key);
+  }
+
+  /**
+   * A key keeps its Protobuf message, unless it comes from another file and fits the topic's. Each input of a join may
+   * have its own file, and the result needs one encoding for a key, whichever input has changed.
+   */
+  #serializeOtherMessage(key: JsonValue, read: SchemaVersion, topic: string, output: Output): Uint8Array {
+    const usual = output.versions[0] as SchemaVersion;
+    const bytes = hasMessageOf(read, usual) || hasMessageOf(usual, read) ? null : this.#encode(key, topic, output);
+    if (bytes !== null) {
+      const { name } = this.#topics.writerOf(bytes, topic).withMessageOf(bytes);
+      if (name === usual.name || name === read.name) return bytes;
+    }
+    return this.#values.write(output, key, "key");
   }
 
   /** Stores and internal topics have every key as the serde's message, so a key that comes back has lost its own. */
@@ -132,3 +150,6 @@ export class RegistryKeys {
     return encoding?.encode(key) ?? null;
   }
 }
+
+const hasMessageOf = (version: SchemaVersion, { name }: SchemaVersion): boolean =>
+  name !== null && version.withMessage(name) !== null;
