@@ -89,6 +89,8 @@ export class Application {
     this.consumer.on(this.consumer.events.GROUP_JOIN, ({ payload }) => {
       if ("isResumed" in payload) return;
       this.partitions = payload.memberAssignment[INPUT] ?? [];
+      // Another member may have gone on in them, and a commit of an owned partition moves its offset back, as in Java.
+      for (const partition of this.partitions) this.#collected.delete(partition);
       this.#isRebalancing = false;
       model.assigned(this.partitions);
     });
@@ -174,7 +176,7 @@ export class Application {
     }
   }
 
-  /** It never removes a partition from its map, so it also names those of other members, and of a deleted topic. */
+  /** It keeps the partitions that it loses in its map, so it also names those of other members, and of a deleted topic. */
   async #commitCollected({ topic, partition, message }: EachMessagePayload): Promise<void> {
     this.#collected.set(partition, { topic, partition, offset: String(Number(message.offset) + 1) });
     if (this.#collected.keys().some((each) => !this.partitions.includes(each)))
