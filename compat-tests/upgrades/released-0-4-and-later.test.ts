@@ -5,6 +5,7 @@
  */
 import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { join } from "node:path";
+import { eachCase } from "../../base/testing/long.ts";
 import { runCommand } from "../../src/cli/testing/run.ts";
 import { Kafka, logLevel } from "../../src/lib/client.ts";
 import { withAdmin } from "../../tests/harness/admin.ts";
@@ -15,7 +16,7 @@ import { clientOf } from "../../tests/harness/load/kafkajs-load.ts";
 import { folder, temporary } from "../../tests/harness/place.ts";
 import { freePorts } from "../../tests/harness/ports.ts";
 import { run } from "../../tests/harness/process.ts";
-import { checkOut, hasCommit, RELEASE_0_4, RELEASES_SINCE_0_4 } from "../../tests/harness/releases.ts";
+import { casesSince, checkOut, hasCommit, RELEASE_0_4, RELEASES_SINCE_0_4 } from "../../tests/harness/releases.ts";
 import { connect, newTopic, readPartition, transactor, valuesOf, write } from "../../tests/harness/topics.ts";
 import { until } from "../../tests/harness/wait.ts";
 import { browse, ssoSettingsFor, startMockProvider } from "../../tests/integration/http/mock-provider.ts";
@@ -31,9 +32,8 @@ async function command(name: string, ...args: string[]): Promise<string> {
 
 const at = ({ bootstrap }: Pick<Broker, "bootstrap">): string[] => ["--bootstrap-server", bootstrap];
 
-for (const [version, commit] of RELEASES_SINCE_0_4) {
-  describe.skipIf(!hasCommit(commit))(`after an upgrade from ${version}`, () => upgradeTests(commit));
-}
+const eachRelease = eachCase(describe.skipIf(!hasCommit(RELEASE_0_4)), casesSince(RELEASE_0_4));
+eachRelease("after an upgrade from %s", (_version, commit) => upgradeTests(commit));
 
 function upgradeTests(commit: string): void {
   let place: ReturnType<typeof temporary>;

@@ -2,8 +2,9 @@
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { eachCase } from "../../base/testing/long.ts";
 import * as current from "../../src/streams/index.ts";
-import { checkOut, hasCommit, RELEASE_0_5, releasesSince } from "../../tests/harness/releases.ts";
+import { casesSince, checkOut, hasCommit, RELEASE_0_5 } from "../../tests/harness/releases.ts";
 import { producerOf, schemaOf } from "../../tests/integration/streams/encodings/schemas.ts";
 import { application, broker, place, reaches, useBroker } from "../../tests/integration/streams/support.ts";
 
@@ -51,7 +52,7 @@ function topologyOf({ JoinWindows, Serdes, StreamsBuilder, Suppressed, TimeWindo
   return builder;
 }
 
-const continues = test.skipIf(!hasCommit(RELEASE_0_5)).each(releasesSince(RELEASE_0_5));
+const continues = eachCase(test.skipIf(!hasCommit(RELEASE_0_5)), casesSince(RELEASE_0_5));
 
 continues("it continues from what %s wrote, also under two key schemas", async (_version, commit) => {
   const directory = join(place.path, commit);

@@ -81,10 +81,15 @@ const long = [
   ...filesIn("tests/system/ldap/", "clients", "console", "directories"),
   ...filesIn("tests/docs/", "iceberg-tutorial", "other-languages", "procedures", "site/site"),
   ...filesIn("tests/system/", "mirror/exactly-once", "test-kit/options", "transactions/kills"),
+  ...filesIn("tests/system/connect/postgres/", "expiry", "pauses", "rereads"),
+  ...filesIn("tests/system/", "cluster/controllers", "cluster/operator/operator", "deploy/image/compose"),
+  ...filesIn("tests/system/", "http-limits/limits", "status/failures"),
+  "src/sim/space/cluster.test.ts",
   // Real processes under faults that CI has in the simulator, or in a model of the same part.
   ...filesIn("tests/system/cluster/", "blackouts", "machines", "ranges", "repairs"),
   ...filesIn("tests/system/", "backup/librdkafka", "iceberg/kills", "share/jobs", "streams/kills"),
   ...filesIn("tests/system/", "backup/kills", "connect/postgres/kills", "mirror/drill"),
+  ...filesIn("tests/system/", "cluster/interruptions/interruptions", "connect/mysql/kills", "registry/failover"),
 ];
 
 export const PATHS_BY_TIER: Readonly<Record<Tier, readonly string[]>> = { quick, ci, long };

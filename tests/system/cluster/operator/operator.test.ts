@@ -5,7 +5,7 @@ import { operatorModel } from "./model.ts";
 
 const timeoutMs = 900_000;
 
-// A history takes about a minute. So CI has one that is known to be hard, and only the long tier has seeds.
+// A history takes about a minute. This one is known to be hard, and only the long run has seeds.
 test(
   "an address move keeps a second disk, and neither a cancel nor an interrupted grow leaves a setting",
   () => {

@@ -2,9 +2,10 @@
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { eachCase } from "../../../../base/testing/long.ts";
 import type { Flavor, Mysql } from "../../../harness/mysql.ts";
 import { temporary } from "../../../harness/place.ts";
-import { checkOut, hasCommit, RELEASES_SINCE_0_4 } from "../../../harness/releases.ts";
+import { casesSince, checkOut, hasCommit, RELEASE_0_4 } from "../../../harness/releases.ts";
 import { type RunningSource, summary } from "../postgres/source-task.ts";
 
 /** It has columns whose types differ between release 0.4 and Debezium. */
@@ -21,9 +22,8 @@ function columnsOf({ value, valueSchema }) {
 }
 
 export function upgradeTests(flavor: Flavor, server: () => Mysql, database): void {
-  for (const [version, commit] of RELEASES_SINCE_0_4) {
-    describe.skipIf(!hasCommit(commit))(`after an upgrade from ${version}`, () => testsFrom(commit));
-  }
+  const eachRelease = eachCase(describe.skipIf(!hasCommit(RELEASE_0_4)), casesSince(RELEASE_0_4));
+  eachRelease("after an upgrade from %s", (_version: string, commit: string) => testsFrom(commit));
 
   function testsFrom(commit: string): void {
     let place: ReturnType<typeof temporary>;
