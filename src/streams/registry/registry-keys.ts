@@ -1,4 +1,5 @@
 /** Reads and writes the keys of one serde. It chooses the schemas that give a key one encoding (key-encoding.ts). */
+import { messageNames } from "../../common/schemas/codec/hidden-member.ts";
 import type { JsonValue } from "../../common/schemas/codec/json-value.ts";
 import { int32 } from "../bytes.ts";
 import { Derived } from "./derived.ts";
@@ -29,42 +30,40 @@ export class RegistryKeys {
   serializeKey(key: JsonValue, topic: string): Uint8Array {
     const output = this.#topics.outputs.key.get(topic);
     if (output === undefined) return this.#values.serializeInput(key, topic, true);
-    const origin = output.isInternal ? undefined : originOf(key);
-    if (origin?.version.schema.schemaType === "PROTOBUF") {
-      const usual = output.versions[0] as SchemaVersion;
-      if (origin.version.name !== usual.name) return this.#serializeOtherMessage(key, origin.version, topic, output);
-      if (origin.isStoredKey) this.#checkKeyMessage(usual);
-    }
-    return this.#encode(key, topic, output) ?? this.#values.write(output, key, "key");
-  }
-
-  #encode(key: JsonValue, topic: string, output: Output): Uint8Array | null {
-    return this.#encoders.get(topic, () => this.#keyEncoder(output))(key);
-  }
-
-  /**
-   * A key keeps its Protobuf message, unless it comes from another file and fits the topic's. Each input of a join may
-   * have its own file, and the result needs one encoding for a key, whichever input has changed.
-   */
-  #serializeOtherMessage(key: JsonValue, read: SchemaVersion, topic: string, output: Output): Uint8Array {
     const usual = output.versions[0] as SchemaVersion;
-    const bytes = hasMessageOf(read, usual) || hasMessageOf(usual, read) ? null : this.#encode(key, topic, output);
-    if (bytes !== null) {
-      const { name } = this.#topics.writerOf(bytes, topic).withMessageOf(bytes);
-      if (name === usual.name || name === read.name) return bytes;
+    const origin = originOf(key);
+    const read = origin?.version.schema.schemaType === "PROTOBUF" ? origin.version : null;
+    const isOther = read !== null && read.name !== usual.name;
+    if (read !== null && !output.isInternal) {
+      // Not after a join, whose result needs one encoding for a key, whichever input has changed.
+      if (isOther && output.hasOneInput && shareFile(read, usual)) return this.#values.write(output, key, "key");
+      if (isOther || origin?.isStoredKey) this.#checkKeyMessage(usual);
     }
+    const bytes = this.#encoders.get(topic, () => this.#keyEncoder(output))(key);
+    if (bytes !== null) {
+      // A key that does not fit the topic's schema gets that of an input.
+      const written = isOther && !output.isInternal ? this.#topics.writerOf(bytes, topic).withMessageOf(bytes) : null;
+      if (written !== null && written.name !== read?.name) this.#checkKeyMessage(written);
+      return bytes;
+    }
+    // Stored as its own message, it would not meet an equal key of another input.
+    const own = read?.name ?? messageNames.get(key);
+    if (output.isInternal && own !== undefined && own !== usual.name)
+      throw new TypeError(
+        `It was read as ${own}, and does not fit ${usual.name} of schema id ${usual.id}. ${remedy(own)}.`,
+      );
     return this.#values.write(output, key, "key");
   }
 
-  /** Stores and internal topics have every key as the serde's message, so a key that comes back has lost its own. */
+  /** Stores, internal topics and joins have every key as the serde's message, so there a key loses its own. */
   #checkKeyMessage(usual: SchemaVersion): void {
     if (this.#topics.options.message !== undefined) return;
     const read = this.#topics.relatives().flatMap((each) => [...each.keyMessages]);
     const other = read.find((name) => name !== usual.name && usual.withMessage(name) !== null);
     if (other === undefined) return;
     throw new TypeError(
-      `It may have been read as ${other}, but was stored as ${usual.name}, the first message of schema id ${usual.id}. ` +
-        `Pass message: "${other}" to the serde of the keys, and reset the application.`,
+      `It may have been read as ${other}, but would be written as ${usual.name}, the first message of schema id ${usual.id}. ` +
+        `${remedy(other)}, or the message that this topic's keys should have, and reset the application.`,
     );
   }
 
@@ -151,5 +150,11 @@ export class RegistryKeys {
   }
 }
 
+const remedy = (message: string): string => `Pass message: "${message}" to the serde of the keys`;
+
 const hasMessageOf = (version: SchemaVersion, { name }: SchemaVersion): boolean =>
   name !== null && version.withMessage(name) !== null;
+
+/** They are two messages of one Protobuf file, perhaps of different versions of it. */
+const shareFile = (one: SchemaVersion, other: SchemaVersion): boolean =>
+  hasMessageOf(one, other) || hasMessageOf(other, one);

@@ -17,6 +17,8 @@ export interface Output {
   readonly isInternal: boolean;
   /** The subjects that its records come from. */
   readonly inputs: readonly string[];
+  /** No join or merge of topics comes before it. */
+  readonly hasOneInput: boolean;
   /** The schema chosen at startup, and then those of the input that have been registered here since. */
   readonly versions: SchemaVersion[];
   /** Its schema is one of the input's, so it takes the input's other versions too. */
@@ -209,6 +211,7 @@ export class TopicSchemas {
       subject,
       isInternal,
       inputs,
+      hasOneInput: new Set(inputTopics).size <= 1,
       followsInput,
       versions: [chosen],
       rejected: new Set<SchemaVersion>(),

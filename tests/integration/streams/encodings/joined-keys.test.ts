@@ -15,15 +15,13 @@ beforeEach(() => {
 });
 afterEach(() => registry.stop());
 
-function keyOf(topic, messages) {
+function keyOf(topic, messages, message) {
   const schema = registry.register(`${topic}-key`, {
     schemaType: "PROTOBUF",
     schema: `syntax = "proto3"; ${messages}`,
   });
-  return Buffer.from(new RecordEncoder(schema).encode({ id: 1 }));
+  return Buffer.from(new RecordEncoder(schema, "plain", message).encode({ id: 1 }));
 }
-
-const asSecondMessage = (key) => Buffer.concat([key.subarray(0, 5), Buffer.from([2, 2]), key.subarray(6)]);
 
 const serdesOf = (message) => ({
   keySerde: Serdes.SchemaRegistry({ url: registry.url, message }),
@@ -64,25 +62,50 @@ test.each([
   expect(await writtenKeys(join, keys, cacheBytes)).toEqual([keys.orders.toHex()]);
 });
 
-test("tables whose key messages are in one file are refused, until each serde names its message", async () => {
-  const [orders] = ["orders", "payments"].map((topic) => keyOf(topic, ORDER + PAYMENT));
-  const keys = { orders, payments: asSecondMessage(orders) };
+test.each(["tables", "streams"])("%s whose key messages are in one file need the result's message", async (join) => {
+  const orders = keyOf("orders", ORDER + PAYMENT);
+  const keys = { orders, payments: keyOf("payments", ORDER + PAYMENT, "PaymentKey") };
   for (const right of [serdesOf(), serdesOf("PaymentKey")])
-    await expect(writtenKeys("tables", keys, CACHE_BYTES, [serdesOf(), right])).rejects.toThrow("Pass message");
-  const named = [serdesOf("OrderKey"), serdesOf("PaymentKey")];
-  expect(await writtenKeys("tables", keys, CACHE_BYTES, named)).toEqual([orders.toHex()]);
+    await expect(writtenKeys(join, keys, CACHE_BYTES, [serdesOf(), right])).rejects.toThrow("Pass message");
+  const named = serdesOf("OrderKey");
+  for (const right of [serdesOf("PaymentKey"), named])
+    expect(await writtenKeys(join, keys, CACHE_BYTES, [named, right])).toEqual([orders.toHex()]);
 });
 
-test("a key of another file that does not fit the topic's message does not become that file's first", async () => {
+test("a file that also defines the other input's key message changes nothing", async () => {
+  const keys = { orders: keyOf("orders", ORDER), payments: keyOf("payments", PAYMENT + ORDER) };
+  expect(await writtenKeys("tables", keys, CACHE_BYTES)).toEqual([keys.orders.toHex()]);
+});
+
+test("keys that do not fit the first messages of their files are refused, and meet once their serdes name them", async () => {
+  const secondOf = (topic, name, key) => keyOf(topic, `message ${name} { ${name}Key key = 1; } ${key}`, `${name}Key`);
+  const keys = { orders: secondOf("orders", "Order", ORDER), payments: secondOf("payments", "Payment", PAYMENT) };
+  await expect(writtenKeys("streams", keys, CACHE_BYTES)).rejects.toThrow('Pass message: "OrderKey"');
+  const named = [serdesOf("OrderKey"), serdesOf("PaymentKey")];
+  expect(await writtenKeys("streams", keys, CACHE_BYTES, named)).toEqual([keys.orders.toHex()]);
+});
+
+test("a table keeps one row for a key whose message has moved into a package", async () => {
+  const keys = [keyOf("orders", ORDER), keyOf("orders", `package shop; ${ORDER}`)];
+  const [builder, serdes] = [new StreamsBuilder(), serdesOf()];
+  builder.table("orders", serdes).toStream().to("copy", serdes);
+  const cluster = new MemoryCluster(1);
+  await cluster.start(builder.build(), CACHE_BYTES);
+  for (const key of keys) await cluster.produce("orders", { timestamp: 1, key, value: Buffer.from("order") });
+  await cluster.commit();
+  expect(cluster.log("copy")[0].map(({ key }) => key.toHex())).toEqual([keys[1].toHex(), keys[1].toHex()]);
+});
+
+test("a merged key that fits only the first message of its own file is refused", async () => {
   registry.register("orders-key", {
     schemaType: "PROTOBUF",
     schema: `syntax = "proto3"; message Sku { string sku = 1; }`,
   });
-  const key = asSecondMessage(keyOf("payments", `message Payment { int32 id = 1; int32 amount = 2; } ${PAYMENT}`));
+  const key = keyOf("payments", `message Payment { int32 id = 1; int32 amount = 2; } ${PAYMENT}`, "PaymentKey");
   const [builder, serdes] = [new StreamsBuilder(), serdesOf()];
   builder.stream("orders", serdes).merge(builder.stream("payments", serdes)).to("all", serdes);
   const cluster = new MemoryCluster(1);
   await cluster.start(builder.build(), CACHE_BYTES);
-  await cluster.produce("payments", { timestamp: 1, key, value: Buffer.from("paid") });
-  expect(cluster.log("all")[0].map((record) => record.key.toHex())).toEqual([key.toHex()]);
+  const record = { timestamp: 1, key, value: Buffer.from("paid") };
+  await expect(cluster.produce("payments", record)).rejects.toThrow('Pass message: "PaymentKey"');
 });
