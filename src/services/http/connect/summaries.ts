@@ -66,15 +66,17 @@ export async function summariesOf(
   const lags = await measureLag(session, offsets, cache);
   return summaries.map((summary, at) => {
     if (summary.group === null) return summary;
-    const { lag, lagSeconds, isMinimumAge } = totalLag(lags[at] ?? []);
+    const own = lags[at] ?? [];
     const tables = summary.tables
       .filter(({ topic }) => session.may("DESCRIBE", "TOPIC", topic))
-      .map((table) => {
-        const own = totalLag((lags[at] ?? []).filter(({ topic }) => topic === table.topic));
-        return { ...table, lag: own.lag, lagSeconds: own.lagSeconds, isMinimumAge: own.isMinimumAge };
-      });
-    return { ...summary, lag, lagSeconds, isMinimumAge, tables };
+      .map((table) => ({ ...table, ...lagOf(own.filter(({ topic }) => topic === table.topic)) }));
+    return { ...summary, ...lagOf(own), tables };
   });
+}
+
+function lagOf(lags: Parameters<typeof totalLag>[0]): Pick<ConnectorTable, "lag" | "lagSeconds" | "isMinimumAge"> {
+  const { lag, lagSeconds, isMinimumAge } = totalLag(lags);
+  return { lag, lagSeconds, ...(isMinimumAge && { isMinimumAge }) };
 }
 
 async function offsetsOf(session: Session, id: string | null): Promise<StoredOffset[]> {
