@@ -182,8 +182,7 @@ export class Pauses implements PauseControl {
       if (!mark.isHeld || start > offset) continue;
       backlog.inherited = position;
       backlog.partitions = mark.pause?.partitions ?? backlog.partitions;
-      backlog.logStart = offset;
-      await this.#checkTopic(backlog);
+      await this.#checkTopic(backlog, offset);
     }
     return starts;
   }
@@ -340,7 +339,8 @@ export class Pauses implements PauseControl {
     const delayMs = exponentialBackoffMs(this.#retryMs.first, ++pause.attempts, this.#retryMs.max);
     pause.retryAtMs = performance.now() + delayMs;
     try {
-      await this.#checkTopic(backlog);
+      // A running task still has the paused record itself.
+      await this.#checkTopic(backlog, pause.offset + 1);
       await this.gaps.settle(task, [pause.record]);
       if (!pause.rejection.isConflict) {
         pause.phase = "retried";
@@ -373,8 +373,11 @@ export class Pauses implements PauseControl {
     this.#context.requestCommit();
   }
 
-  /** Before a paused partition may go on: finds what has happened to its topic meanwhile. @throws RetriableError */
-  async #checkTopic(backlog: Backlog): Promise<void> {
+  /**
+   * Before a paused partition may go on at the offset `next`: finds what has happened to its topic meanwhile.
+   * @throws RetriableError
+   */
+  async #checkTopic(backlog: Backlog, next: number): Promise<void> {
     const ranges = await this.#context.offsetRanges(backlog.topic);
     const range = ranges[backlog.partition];
     if (!range) throw new RetriableError(`The leader of ${partitionName(backlog)} does not report its offsets`);
@@ -385,8 +388,7 @@ export class Pauses implements PauseControl {
       this.#spoil(backlog, "reordered", `${cause}, so a row's changes may be applied out of order`);
       backlog.partitions = ranges.length;
     }
-    // A running task still has the paused record itself.
-    if (range.start <= Math.max(backlog.logStart, (backlog.pause?.offset ?? -1) + 1)) return;
+    if (range.start <= Math.max(backlog.logStart, next)) return;
     this.#spoil(backlog, "missed", "records were deleted while it was paused");
     [backlog.logStart, backlog.seenEnd, backlog.seenCount] = [range.start, 0, 0];
   }
