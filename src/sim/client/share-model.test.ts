@@ -49,7 +49,8 @@ class Queue {
     const { world, problems } = this;
     const name = JSON.stringify({ ...job, deliveryCount, nowMs: world.nowMs });
     if (deliveryCount > ++job.attempts + job.faults) problems.push(`lost a delivery: ${name}`);
-    if (deliveryCount > (this.setup.limit ?? Infinity)) problems.push(`beyond the limit: ${name}`);
+    // A leader that is killed forgets the deliveries that were not acknowledged, and the worker still counts them.
+    if (deliveryCount > (this.setup.limit ?? Infinity) + job.leaderKills) problems.push(`beyond the limit: ${name}`);
     if (job.isDone && this.faultCount === 0) problems.push(`done twice: ${name}`);
     if (world.nowMs < job.dueMs && job.failedMs > this.disturbedUntilMs) problems.push(`did not wait: ${name}`);
     if (durationsMs[job.kind] > 0) await world.sleep(durationsMs[job.kind]);
@@ -73,7 +74,7 @@ class Queue {
 
   async send({ partition, kinds }) {
     const faults = Number(this.faultCount > 0 && this.world.nowMs < this.disturbedUntilMs);
-    const jobs = kinds.map((kind) => ({ kind, partition, attempts: 0, faults, isDone: false }));
+    const jobs = kinds.map((kind) => ({ kind, partition, attempts: 0, faults, leaderKills: 0, isDone: false }));
     const messages = jobs.map((job) => ({ partition, value: String(this.jobs.push(job) - 1) }));
     const [{ baseOffset }] = await this.producer.send({ topic: "t", messages });
     for (const [at, job] of jobs.entries()) job.offset = Number(baseOffset) + at;
@@ -101,6 +102,7 @@ class Queue {
   }
 
   killNode({ node, ms }) {
+    for (const job of this.jobs) job.leaderKills++;
     return this.fault(async () => {
       this.site.nodes[node % this.site.nodes.length].end("process");
       await this.world.sleep(ms);
