@@ -16,11 +16,8 @@ const hasPython = available("Python's registry client", existsSync(join(cache, "
 setDefaultTimeout(600_000);
 
 async function python(...args) {
-  const { stdout, stderr, exitCode } = await run([
-    join(cache, "python-registry/bin/python"),
-    join(import.meta.dir, "typed_records.py"),
-    ...args,
-  ]);
+  const program = [join(cache, "python-registry/bin/python"), join(import.meta.dir, "typed_records.py")];
+  const { stdout, stderr, exitCode } = await run([...program, ...args], { timeoutMs: 400_000 });
   expect(exitCode, stderr.slice(-3_000)).toBe(0);
   return JSON.parse(stdout);
 }

@@ -118,7 +118,10 @@ def meaning(kind, seed, topic, record):
     headers = [(name, bytes.fromhex(each)) for name, each in record["headers"].items()]
     context, value = SerializationContext(topic, MessageField.VALUE, headers), bytes.fromhex(record["value"])
     if kind == "AVRO":
-        return AvroDeserializer(registry)(value, context)
+        try:
+            return AvroDeserializer(registry)(value, context)
+        except OverflowError:
+            return "a time out of range"
     if kind == "JSON":
         return JSONDeserializer(None, schema_registry_client=registry)(value, context)
     # The deserializer takes its class from the caller, so the message is looked up as a generic consumer does.

@@ -176,12 +176,11 @@ export class RegistryValues<T> {
   }
 
   resolveNested(value: JsonValue): JsonValue {
-    return (
-      this.#topics.reader?.resolveNested(
-        value,
-        this.#topics.relatives().flatMap((each) => each.inputVersions()),
-      ) ?? null
-    );
+    const read = originOf(value)?.version;
+    // As another version, its times could be taken for those of another unit.
+    const versions =
+      read?.schema.schemaType === "AVRO" ? [read] : this.#topics.relatives().flatMap((each) => each.inputVersions());
+    return this.#topics.reader?.resolveNested(value, versions) ?? null;
   }
 }
 
