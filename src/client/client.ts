@@ -71,6 +71,8 @@ export class Client<Via extends Transport = Transport> {
    * reported here instead.
    */
   onLongOutage: ((failure: unknown) => void) | null = null;
+  /** Called whenever a producer's batch must be sent again, or its partition has no leader. */
+  onProduceOutage: (() => void) | null = null;
   /** Of the last metadata response. */
   clusterId: string | null = null;
   readonly #options: ClientOptions;

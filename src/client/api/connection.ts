@@ -20,6 +20,8 @@ export interface Context {
   readonly logger: Logger;
   readonly login: Security["login"];
   readonly members: LocalMembers;
+  /** When a send of one of its producers last had to wait for a broker or a leader. */
+  lastProduceOutageMs: number;
 }
 
 export interface ConnectionOptions {
@@ -64,6 +66,10 @@ export class Connection {
     this.events = new Events(options.events, context.ports.clock, this.logger);
     this.warn = throttled(context.ports.clock, (message) => this.logger.warn(message));
     this.retry = new RetryPolicy([context.config.retry, ...options.retry], this.warn);
+  }
+
+  get lastProduceOutageMs(): number {
+    return this.#context.lastProduceOutageMs;
   }
 
   /** The same until `close`. It connects at its first request. */
@@ -202,6 +208,9 @@ export class Connection {
     const protocol = config.ssl ? (login ? "SASL_SSL" : "SSL") : login ? "SASL_PLAINTEXT" : "PLAINTEXT";
     const security: Security = { protocol, tls: undefined, login };
     return new Client(options, (client) => {
+      client.onProduceOutage = () => {
+        this.#context.lastProduceOutageMs = ports.clock.ticksMs();
+      };
       const transport: SocketTransport = new SocketTransport(client, ports, security, {
         observer: this.events.observer(clientId),
         checksAfterIdle: true,

@@ -64,7 +64,7 @@ export class Kafka {
     for (const message of warnings) logger.warn(message);
     const ports = ownPorts ?? platformPorts(config);
     const login = config.sasl ? loginOf(config.sasl, ports, logger.namespace("SASL")) : undefined;
-    this.#context = { config, ports, logger, login, members: localMembersOf(ownPorts) };
+    this.#context = { config, ports, logger, login, members: localMembersOf(ownPorts), lastProduceOutageMs: -Infinity };
   }
 
   /** Creates a producer, which writes messages. */

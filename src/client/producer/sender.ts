@@ -139,6 +139,7 @@ export class Sender {
 
   #waitForLeaders(queues: readonly PartitionQueue[], nowMs: number): void {
     this.#warnIfLeaderless(queues[0], nowMs);
+    if (queues.some((queue) => this.#exists(queue))) this.#options.client.onProduceOutage?.();
     for (const queue of queues) queue.stalled(nowMs, !this.#exists(queue));
   }
 
@@ -170,6 +171,7 @@ export class Sender {
     if (!errors.every(isContentError)) void this.#refreshMetadata();
     const retried = errors.find(isRetriable);
     const nowMs = client.ports.clock.ticksMs();
+    if (retried !== undefined) client.onProduceOutage?.();
     if (retried === undefined) this.#failingSinceMs.delete(leaderId);
     else if (nowMs - this.#failingSinceMs.getOrInsertComputed(leaderId, () => nowMs) >= WARN_AFTER_MS) {
       client.transport.avoid?.(leader);

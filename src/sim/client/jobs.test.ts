@@ -288,6 +288,38 @@ describe("handlerTimeout", () => {
     expect([batches, late, await s.committed()]).toEqual([["0", "1"], [true, "TimeoutError"], 3]);
   });
 
+  scenario(
+    "a timeout while only the coordinator is up makes no dead letter",
+    async (s) => {
+      const member = await s.member();
+      await member.kafka.admin().createTopics({ topics: [{ topic: "out", numPartitions: 3, replicationFactor: 3 }] });
+      const producer = member.kafka.producer();
+      await producer.connect();
+      const messages = [0, 1, 2].map((partition) => ({ partition, value: "b" }));
+      await s.send(["a"]);
+      const isCoordinator = ({ current }) => current.broker.services.replicas.get("__consumer_offsets", 0)?.isLeader;
+      let outage = null;
+      const stopOthers = async () => {
+        for (const node of s.cluster.site.nodes.filter((each) => !isCoordinator(each))) node.end("process");
+        await s.sleep(3_000);
+        await s.cluster.restart();
+      };
+      await s.run(member, {
+        handlerTimeout: 2_000,
+        retryTopics: { delays: [], deadLetterTopic: "dead" },
+        eachMessage: async () => {
+          outage ??= stopOthers();
+          await producer.send({ topic: "out", messages });
+        },
+      });
+      await s.until(async () => (await s.committed().catch(() => 0)) === 1);
+      await outage;
+      expect([member.seen.includes("a"), countOf(member, "HANDLER_TIMEOUT") > 0]).toEqual([true, true]);
+      expect(s.values("dead")).toEqual([]);
+    },
+    3,
+  );
+
   scenario("a timeout in an outage makes no dead letter", async (s) => {
     const member = await s.member();
     const producer = member.kafka.producer({ idempotent: true });

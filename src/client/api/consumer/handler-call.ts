@@ -95,7 +95,8 @@ export function reportTimeout({ connection, groupId }: HandlerHost, { owned, off
 
 /** A timeout can be shorter than the time between two heartbeats, so a request of its own tests the cluster too. */
 async function hasHadOutage(host: HandlerHost, sinceMs: number): Promise<boolean> {
-  if (host.lastOutageMs >= sinceMs) return true;
+  // The handler's send may have waited for another broker than the coordinator.
+  if (Math.max(host.lastOutageMs, host.connection.lastProduceOutageMs) >= sinceMs) return true;
   const hasFailed = await host.client.metadata([]).then(
     () => false,
     () => true,
