@@ -343,3 +343,34 @@ scenario("a group that starts some time ago starts at the end of a partition wit
   const { done } = await startWorker(s, []);
   await s.until(() => done.length === 1);
 });
+
+scenario(
+  "a job whose send waits for a broker uses up no delivery at its handlerTimeout",
+  async (s) => {
+    await configure(s, { "share.delivery.count.limit": "3" });
+    const { kafka } = s.cluster.process();
+    await kafka
+      .admin()
+      .createTopics({ topics: [{ topic: "out", replicaAssignment: [{ partition: 0, replicas: [3] }] }] });
+    const [producer, consumer, done] = [kafka.producer(), kafka.shareConsumer({ groupId: "jobs" }), []];
+    await producer.connect();
+    await consumer.subscribe({ topics: ["t"] });
+    await consumer.run({
+      handlerTimeout: 2_000,
+      eachMessage: async ({ message, signal }) => {
+        await producer.send({ topic: "out", messages: [{ value: "b" }] });
+        if (!signal.aborted) done.push(String(message.value));
+      },
+    });
+    await s.send(["first"]);
+    await s.until(() => done.length > 0);
+    await s.sleep(2_000);
+    s.cluster.site.nodes[2].end("process");
+    await s.send(["good"]);
+    await s.sleep(45_000);
+    await s.cluster.restart();
+    await s.until(() => done.includes("good"));
+    expect(done).toEqual(["first", "good"]);
+  },
+  3,
+);

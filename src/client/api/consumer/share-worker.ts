@@ -226,13 +226,16 @@ export class ShareWorker implements Session {
         : handle());
       return outcome;
     } catch (failure) {
-      if (cancellation.reason instanceof HandlerTimeoutError)
+      if (cancellation.reason instanceof HandlerTimeoutError) {
+        const startMs = ports.clock.ticksMs() - (this.#config.handlerTimeout ?? 0);
+        cancellation.reason.wasInOutage ||= this.#connection.lastProduceOutageMs >= startMs;
         events.emit(consumerEvents.HANDLER_TIMEOUT, () => ({
           groupId: this.#groupId,
           topic,
           partition,
           offset: String(record.offset),
         }));
+      }
       const error = translate(failure);
       const { message: reason, stack } = error;
       this.#connection.logger.error(`Error when calling eachMessage: ${reason}`, {
