@@ -10,7 +10,7 @@ import type { RegisteredSchema } from "../../common/schemas/codec/schema-source.
 import { compareBytes } from "../bytes.ts";
 import { definitionOf, withAddedDefaults } from "./json-keys.ts";
 import type { DecodedStyle, SchemaVersion } from "./schema-version.ts";
-import { avroTypeOf } from "./time-units.ts";
+import { avroTypeOf, typesIn } from "./time-units.ts";
 
 const [forward, backward] = [new AvroResolver(), new AvroResolver(true)];
 const resolvers = { plain: forward, typed: new AvroResolver(false, "typed") };
@@ -143,17 +143,6 @@ export class ReaderSchema {
 function completed(value: JsonValue, codec: PayloadCodec): JsonValue {
   const bytes = codec.encode(value, "plain");
   return codec.decode(bytes, 0, bytes.length, "plain");
-}
-
-function typesIn(root: AvroType | null): AvroType[] {
-  const types = new Set(root === null ? [] : [root]);
-  for (const type of types) {
-    if (type.kind === "record") for (const field of type.fields) types.add(field.type);
-    else if (type.kind === "union") for (const branch of type.branches) types.add(branch);
-    else if (type.kind === "array") types.add(type.items);
-    else if (type.kind === "map") types.add(type.values);
-  }
-  return [...types];
 }
 
 function orNull<Result>(attempt: () => Result): Result | null {

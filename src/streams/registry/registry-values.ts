@@ -8,15 +8,15 @@ import { Derived } from "./derived.ts";
 import { copiedOriginOf, type Origin, originOf, versionsKeepingType, withOrigin } from "./origins.ts";
 import type { ReaderSchema } from "./reader-schema.ts";
 import { SchemaVersion } from "./schema-version.ts";
-import { avroTypeOf, hasAmbiguousTime, haveOtherUnits } from "./time-units.ts";
+import { avroTypeOf, hasAmbiguousPart, haveOtherUnits, type OtherUnits, otherUnitsOf } from "./time-units.ts";
 import { includesId, type Output, type Part, subjectOf, type TopicSchemas } from "./topic-schemas.ts";
 
 export class RegistryValues<T> {
   readonly #topics: TopicSchemas;
   /** Of the records that it has decoded, by their version and message. */
   readonly #origins = { stored: new Map<SchemaVersion, Origin>(), other: new Map<SchemaVersion, Origin>() };
-  /** By schema id: the types that the application reads, and that have other units of time. */
-  readonly #otherUnits = new Derived<AvroType[]>();
+  /** By schema id. */
+  readonly #otherUnits = new Derived<OtherUnits>();
 
   constructor(topics: TopicSchemas) {
     this.#topics = topics;
@@ -111,22 +111,17 @@ export class RegistryValues<T> {
 
   /** Without an origin, a number does not say in which unit the application has read it. */
   #checkUnits(value: JsonValue, version: SchemaVersion): void {
-    const others = this.#otherUnits.get(String(version.id), () =>
-      this.#topics
+    const others = this.#otherUnits.get(String(version.id), () => {
+      const inputs = this.#topics
         .relatives()
         .flatMap((each) =>
           each.reader !== null && each.inputs.size > 0
             ? [each.reader.schema]
             : each.inputVersions().map(({ schema }) => schema),
-        )
-        .filter((schema) => haveOtherUnits(schema, version.schema, "typed"))
-        .map((schema) => avroTypeOf(schema) as AvroType),
-    );
-    if (
-      others.length === 0 ||
-      !others.some((type) => hasAmbiguousTime(value, type, avroTypeOf(version.schema) as AvroType))
-    )
-      return;
+        );
+      return otherUnitsOf(inputs, version.schema);
+    });
+    if (others.size === 0 || !hasAmbiguousPart(value, avroTypeOf(version.schema) as AvroType, others)) return;
     throw new TypeError(
       `It has a time as a number, and the application reads that field in another unit than schema id ${version.id} has. ` +
         "Give the serde that reads it the `schema` that you write, or pass a timestamp as a Date or a text in RFC 3339.",
@@ -177,9 +172,11 @@ export class RegistryValues<T> {
 
   resolveNested(value: JsonValue): JsonValue {
     const read = originOf(value)?.version;
-    // As another version, its times could be taken for those of another unit.
-    const versions =
-      read?.schema.schemaType === "AVRO" ? [read] : this.#topics.relatives().flatMap((each) => each.inputVersions());
+    // As a version with other units than its own, its times would change.
+    const versions = this.#topics
+      .relatives()
+      .flatMap((each) => each.inputVersions())
+      .filter(({ schema }) => read === undefined || !haveOtherUnits(read.schema, schema, "typed"));
     return this.#topics.reader?.resolveNested(value, versions) ?? null;
   }
 }

@@ -21,6 +21,17 @@ const resolver = new AvroResolver(false, "typed");
 export const avroTypeOf = (schema: RegisteredSchema): AvroType | null =>
   schema.schemaType === "AVRO" ? (codecOf(schema).at(FIRST_MESSAGE) as AvroCodec).root : null;
 
+export function typesIn(root: AvroType | null): AvroType[] {
+  const types = new Set(root === null ? [] : [root]);
+  for (const type of types) {
+    if (type.kind === "record") for (const field of type.fields) types.add(field.type);
+    else if (type.kind === "union") for (const branch of type.branches) types.add(branch);
+    else if (type.kind === "array") types.add(type.items);
+    else if (type.kind === "map") types.add(type.values);
+  }
+  return [...types];
+}
+
 /** Whether fields of the same name have different units. In the typed style, a Date has its own. */
 export function haveOtherUnits(from: RegisteredSchema, to: RegisteredSchema, style: "plain" | "typed"): boolean {
   const [source, target] = [avroTypeOf(from), avroTypeOf(to)];
@@ -43,11 +54,46 @@ export function unitConverter(from: RegisteredSchema, to: RegisteredSchema): Con
   };
 }
 
+/** By a type of the schema that is written: the types that its value may have been read as, with other units. */
+export type OtherUnits = ReadonlyMap<AvroType, readonly AvroType[]>;
+
+/**
+ * The application may take a record out of another, or put it into one. So a record is compared with those of its name
+ * at any depth, or with all if none has its name.
+ */
+export function otherUnitsOf(inputs: readonly RegisteredSchema[], output: RegisteredSchema): OtherUnits {
+  const [roots, root] = [inputs.flatMap((each) => avroTypeOf(each) ?? []), avroTypeOf(output)];
+  const records = roots.flatMap(typesIn).filter((type) => type.kind === "record");
+  const found = new Map<AvroType, AvroType[]>();
+  for (const to of typesIn(root)) {
+    const named = to.kind === "record" ? records.filter(({ name }) => name === to.name) : [];
+    const candidates = [
+      ...(to === root ? roots : []),
+      ...(to.kind === "record" && named.length === 0 ? records : named),
+    ];
+    const others = candidates.filter((from) => differInUnits(from, to, { style: "typed", targets: new Map() }));
+    if (others.length > 0) found.set(to, others);
+  }
+  return found;
+}
+
+/** Whether the value, or a record in it, has a time whose unit is ambiguous. */
+export function hasAmbiguousPart(value: unknown, to: AvroType, others: OtherUnits): boolean {
+  if (others.get(to)?.some((from) => hasAmbiguousTime(value, from, to))) return true;
+  if (typeof value !== "object" || value === null) return false;
+  const members = value as JsonObject;
+  const has = (part: unknown, type: AvroType): boolean => hasAmbiguousPart(part, type, others);
+  if (to.kind === "union") return to.branches.some((branch) => has(members[branchName(branch)] ?? value, branch));
+  if (to.kind === "array") return Array.isArray(value) && value.some((item) => has(item, to.items));
+  if (to.kind === "map") return Object.values(value).some((item) => has(item, to.values));
+  return to.kind === "record" && to.fields.some(({ name, type }) => has(members[name], type));
+}
+
 /**
  * Whether a value has a number, of the type that `from` is decoded to, where the two schemas have times in different
  * units. It could then be in either.
  */
-export function hasAmbiguousTime(value: unknown, from: AvroType, to: AvroType): boolean {
+function hasAmbiguousTime(value: unknown, from: AvroType, to: AvroType): boolean {
   if (from.kind === "union" || to.kind === "union") {
     const branchesOf = (type: AvroType): readonly AvroType[] => (type.kind === "union" ? type.branches : [type]);
     const contentOf = (branch: AvroType): unknown => (value as JsonObject | null)?.[branchName(branch)] ?? value;
