@@ -176,7 +176,7 @@ export class Application {
     }
   }
 
-  /** It keeps the partitions that it loses in its map, so it also names those of other members, and of a deleted topic. */
+  /** Its map keeps the partitions that it loses, so it also names those of other members, and of a deleted topic. */
   async #commitCollected({ topic, partition, message }: EachMessagePayload): Promise<void> {
     this.#collected.set(partition, { topic, partition, offset: String(Number(message.offset) + 1) });
     if (this.#collected.keys().some((each) => !this.partitions.includes(each)))
