@@ -171,13 +171,15 @@ export class RegistryValues<T> {
   }
 
   resolveNested(value: JsonValue): JsonValue {
+    const { reader } = this.#topics;
+    if (reader === null) return null;
     const read = originOf(value)?.version;
-    // As a version with other units than its own, its times would change.
+    // A version with another unit of time would take the value's numbers for that unit.
     const versions = this.#topics
       .relatives()
       .flatMap((each) => each.inputVersions())
       .filter(({ schema }) => read === undefined || !haveOtherUnits(read.schema, schema, "typed"));
-    return this.#topics.reader?.resolveNested(value, versions) ?? null;
+    return reader.resolveNested(value, versions);
   }
 }
 
